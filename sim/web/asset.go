@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -15,30 +14,23 @@ import (
 )
 
 // An asset is a file of the web UI, with and without gzip. Each form is computed when it is first
-// needed, so a server that nobody visits pays nothing. The engine is too large to be compressed
-// while a visitor waits, so `make engine` compresses it.
+// needed, so a server that nobody visits pays nothing.
 type asset struct {
 	plain, compressed func() ([]byte, error)
 	hash              func() string
 }
 
-// newAsset returns the asset that read produces. isCompressed says that read returns its gzip form.
-func newAsset(read func() ([]byte, error), isCompressed bool) *asset {
+// newAsset returns the asset that read produces.
+func newAsset(read func() ([]byte, error)) *asset {
 	read = sync.OnceValues(read)
-	convert := func(f func([]byte) ([]byte, error)) func() ([]byte, error) {
-		return sync.OnceValues(func() ([]byte, error) {
-			data, err := read()
-			if err != nil {
-				return nil, err
-			}
-			return f(data)
-		})
-	}
-	a := &asset{plain: read, compressed: convert(compress)}
-	if isCompressed {
-		a.plain = convert(decompress)
-		a.compressed = read
-	}
+	a := &asset{plain: read}
+	a.compressed = sync.OnceValues(func() ([]byte, error) {
+		data, err := read()
+		if err != nil {
+			return nil, err
+		}
+		return compress(data)
+	})
 	a.hash = sync.OnceValue(func() string {
 		const hashBytes = 12 // enough to tell the versions of a file apart
 		data, _ := read()    // serve has already reported an error
@@ -50,7 +42,7 @@ func newAsset(read func() ([]byte, error), isCompressed bool) *asset {
 
 // assetOf returns an asset with the given uncompressed content.
 func assetOf(data []byte) *asset {
-	return newAsset(func() ([]byte, error) { return data, nil }, false)
+	return newAsset(func() ([]byte, error) { return data, nil })
 }
 
 // serve responds with the asset, or with 304 if the browser already has it. File names are the same
@@ -58,7 +50,7 @@ func assetOf(data []byte) *asset {
 func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
 	form := a.plain
 	encoding := "identity"
-	if acceptsGzip(r) {
+	if acceptsGzip(r) && name != engineFile {
 		form = a.compressed
 		encoding = "gzip"
 	}
@@ -101,12 +93,4 @@ func compress(data []byte) ([]byte, error) {
 	_, err := w.Write(data)
 	err = errors.Join(err, w.Close())
 	return b.Bytes(), err
-}
-
-func decompress(data []byte) ([]byte, error) {
-	r, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return nil, err
-	}
-	return io.ReadAll(r)
 }

@@ -1,7 +1,10 @@
 package web
 
 import (
+	"bytes"
+	"compress/gzip"
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"runtime"
@@ -11,21 +14,29 @@ import (
 	"testing/fstest"
 )
 
-const engine = "\x00asm and the rest of the engine"
+const (
+	engine = "\x1f\x8b and the rest of the engine"
+	script = "render(page)"
+)
+
+func decompress(data []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
+}
 
 // testSite returns a small site. The real one has no engine unless 'make engine' has run.
 func testSite(t *testing.T, withEngine bool) site {
 	t.Helper()
 	files := fstest.MapFS{
 		"index.html":  {Data: []byte(`<body data-features="lessons offline">`)},
+		"page.js":     {Data: []byte(script)},
 		"report.html": {Data: []byte("a template")},
 	}
 	if withEngine {
-		compressed, err := compress([]byte(engine))
-		if err != nil {
-			t.Fatal(err)
-		}
-		files["engine.wasm.gz"] = &fstest.MapFile{Data: compressed}
+		files["engine.wasm.gz"] = &fstest.MapFile{Data: []byte(engine)}
 		files["lessons.json"] = &fstest.MapFile{Data: []byte(`["built in"]`)}
 	}
 	return newSite(files)
@@ -42,7 +53,14 @@ func get(h http.Handler, path string, headers ...string) *httptest.ResponseRecor
 	return w
 }
 
-func TestEngineIsCompressedAndCacheable(t *testing.T) {
+func TestEngineIsNotCompressedTwice(t *testing.T) {
+	w := get(testSite(t, true).handler(Cluster), "/engine.wasm.gz", "Accept-Encoding", "gzip")
+	if got := w.Body.String(); got != engine || w.Header().Get("Content-Encoding") != "" {
+		t.Errorf("got %q with the headers %v, want the file as it is", got, w.Header())
+	}
+}
+
+func TestFilesAreCompressedAndCacheable(t *testing.T) {
 	h := testSite(t, true).handler(Cluster)
 	tags := map[string]string{}
 	encodings := map[string]string{ // by Accept-Encoding
@@ -53,27 +71,27 @@ func TestEngineIsCompressedAndCacheable(t *testing.T) {
 		"gzip; q=0":         "",
 	}
 	for accept, want := range encodings {
-		w := get(h, "/engine.wasm", "Accept-Encoding", accept)
+		w := get(h, "/page.js", "Accept-Encoding", accept)
 		body := w.Body.Bytes()
 		header := w.Header()
 		if want == "gzip" {
 			body, _ = decompress(body) // the comparison below fails after an error
 		}
-		if string(body) != engine {
-			t.Errorf("Accept-Encoding %q: got %q, want the engine", accept, body)
+		if string(body) != script {
+			t.Errorf("Accept-Encoding %q: got %q, want the script", accept, body)
 		}
-		wantHeader := map[string]string{"Content-Encoding": want, "Content-Type": "application/wasm", "Vary": "Accept-Encoding"}
+		wantHeader := map[string]string{"Content-Encoding": want, "Content-Type": "text/javascript; charset=utf-8", "Vary": "Accept-Encoding"}
 		for name, value := range wantHeader {
 			if got := header.Get(name); got != value {
 				t.Errorf("Accept-Encoding %q: %s is %q, want %q", accept, name, got, value)
 			}
 		}
 		if got := header.Get("Cache-Control"); strings.Contains(got, "no-store") {
-			t.Errorf("Accept-Encoding %q: Cache-Control is %q, want the engine to be cacheable", accept, got)
+			t.Errorf("Accept-Encoding %q: Cache-Control is %q, want the file to be cacheable", accept, got)
 		}
 
 		tags[want] = header.Get("ETag")
-		again := get(h, "/engine.wasm", "Accept-Encoding", accept, "If-None-Match", tags[want])
+		again := get(h, "/page.js", "Accept-Encoding", accept, "If-None-Match", tags[want])
 		if again.Code != http.StatusNotModified {
 			t.Errorf("Accept-Encoding %q: the second request got status %d, want 304", accept, again.Code)
 		}
@@ -109,7 +127,7 @@ func TestLengthMatchesTheBody(t *testing.T) {
 		{"If-Match", `"older"`, http.StatusPreconditionFailed},
 		{"If-None-Match", `"older"`, http.StatusOK},
 	} {
-		w := get(h, "/engine.wasm", "Accept-Encoding", "gzip", c.header, c.value)
+		w := get(h, "/page.js", "Accept-Encoding", "gzip", c.header, c.value)
 		if w.Code != c.status {
 			t.Errorf("%s %s: got status %d, want %d", c.header, c.value, w.Code, c.status)
 		}
@@ -161,20 +179,18 @@ func TestExport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]string{"index.html": `<body data-features="lessons offline">`, "engine.wasm": engine, "lessons.json": `["mine"]`}
-	if len(files) != 2*len(want) {
-		t.Fatalf("got %d files, want %d and a compressed copy of each", len(files), len(want))
+	want := map[string]string{
+		"index.html":     `<body data-features="lessons offline">`,
+		"page.js":        script,
+		"engine.wasm.gz": engine,
+		"lessons.json":   `["mine"]`,
+	}
+	if len(files) != len(want) {
+		t.Fatalf("got %d files, want %d", len(files), len(want))
 	}
 	for name, text := range want {
 		if got := string(files[name]); got != text {
 			t.Errorf("%s is %q, want %q", name, got, text)
-		}
-		unpacked, err := decompress(files[name+".gz"])
-		if err != nil {
-			t.Fatalf("%s.gz: %v", name, err)
-		}
-		if string(unpacked) != text {
-			t.Errorf("%s.gz contains %q, want %q", name, unpacked, text)
 		}
 	}
 }

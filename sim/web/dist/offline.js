@@ -1,6 +1,6 @@
 // The service worker of the static site. It tries the network before its cache, so a visitor is never stuck on an old version.
 
-const files = ["./", "page.js", "page.css", "worker.js", "lessons.json", "engine.wasm"];
+const files = ["./", "page.js", "page.css", "worker.js", "lessons.json", "engine.wasm.gz"];
 
 // addAll stores either all files or none, so the offline copy never mixes two versions.
 const store = async () => (await caches.open(registration.scope)).addAll(files);

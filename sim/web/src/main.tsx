@@ -7,6 +7,7 @@ import { useLoad } from "./hooks";
 import { Learn, stopOf } from "./learn/Learn";
 import { Live } from "./live/Live";
 import { Modes, PresentButton } from "./lecturer/Modes";
+import { Status } from "./status";
 import "./base.css";
 import "./page.css";
 import "./course/course.css";
@@ -49,7 +50,10 @@ function App() {
         </nav>
         {!live && <PresentButton />}
       </header>
-      <main>{live ? <Live /> : <Learn key={visit} course={course} followed={visit > 0} />}</main>
+      <main>
+        {live ? <Live /> : <Learn key={visit} course={course} followed={visit > 0} />}
+        {!live && <Status />}
+      </main>
       <footer class="note">
         hearsay simulates replication between regions. What you see here is its real code at work.
         {!has("lessons") && (

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
-import { button, field, idle, look, phone, press, sees, select, visit } from "./harness.js";
+import { button, field, hears, idle, look, phone, press, sees, select, visit } from "./harness.js";
 
 const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")));
 
@@ -54,6 +54,26 @@ const modes = {
   },
 };
 
+/** Checks that whatever is red because it went wrong also has a cross, and words for a screen reader (WCAG 1.4.1). */
+async function checkMarks(page) {
+  const unmarked = await page.locator(".learn").evaluate((root) => {
+    const red = [...root.querySelectorAll('.diagram text[fill="var(--bad)"]')].filter((e) => !e.textContent.includes("✗"));
+    const odd = [...root.querySelectorAll(".odd")].filter((e) => !/✗.*Problem/.test(getComputedStyle(e, "::before").content));
+    return [...red, ...odd].map((e) => e.textContent);
+  });
+  assert.deepEqual(unmarked, []);
+}
+
+/** Checks that a step back and a step forward are spoken (WCAG 4.1.3). */
+async function checkSteps(page) {
+  for (const step of ["Step back", "Step forward"]) {
+    await button(page, step).dispatchEvent("click"); // leaves the focus and the scroll position alone
+    const [time, caption] = await page.locator(".clock, .caption p > span").allTextContents();
+    await hears(page, `${time}. `);
+    await hears(page, caption);
+  }
+}
+
 // A player takes one kind of lesson up to the link to the next page. It calls `see` at each point that is worth a look.
 const players = {
   async lesson(page, lesson, mode, see) {
@@ -72,7 +92,13 @@ const players = {
         const guess = mode.right ? answer : (answer + 1) % choices.length;
         await mode.use(button(open, choices[guess].text), step === 1 ? undefined : nearby);
         await sees(conclusion, mode.right ? "You were right." : "Not this time.");
+        await hears(page, mode.right ? "You were right." : "Not this time.");
+        await hears(page, await page.locator(".caption p > span").textContent());
         for (const paragraph of explanation.split("\n")) await sees(conclusion, paragraph);
+        if (step === 1) await checkSteps(page);
+      } else {
+        const setting = new URLSearchParams(page.url().split("?")[1]).get("setting");
+        await hears(page, `${others.find((s) => s.id === setting).label}. `);
       }
       if (await conclusion.locator(".cost").isVisible()) {
         await sees(conclusion.locator(".cost"), /before\d/);
@@ -81,6 +107,7 @@ const players = {
         assert(y >= 0 && y < page.viewportSize().height, `the setting of ${lesson.id} is out of view`);
       }
       read += await page.locator(".learn").textContent();
+      await checkMarks(page);
       await see(step);
       if (await onward(page).isVisible()) break;
       await mode.use(conclusion.locator(".primary"), nearby);
@@ -104,6 +131,8 @@ const players = {
         await mode.use(button(page, settings.find((s) => s.id === solution.setting).label));
       }
       await sees(card, solution.actions ? "This is one solution." : "Solved.");
+      await hears(page, solution.actions ? "This is one solution." : "Solved.");
+      await checkMarks(page);
       if (i === 0) await see("task");
     }
   },
@@ -112,6 +141,7 @@ const players = {
     const names = { "net.cut": "Partition one way", "net.delay": "Slow one way", "clock.step": "Clock ahead" };
     await mode.use(button(page, "Run the scene"));
     await sees(page, "Not yet.");
+    await hears(page, "Not yet.");
     await mode.use(button(page, "Rewind and try again"));
     for (const fault of rules.solution) {
       await idle(page);
@@ -123,6 +153,8 @@ const players = {
     await sees(page, `${rules.faults} of ${rules.faults} fault`);
     await mode.use(button(page, "Run the scene"));
     await sees(page, "You won.");
+    await hears(page, "You won.");
+    await checkMarks(page);
     await see("won");
   },
 };
@@ -198,7 +230,7 @@ test("the contents name each concept, and letter the appendix", async (t) => {
 
 test("the introduction loads the engine, and progress outlasts a reload", async (t) => {
   const page = await visit(t);
-  await page.waitForFunction(() => performance.getEntriesByType("resource").some((r) => r.name.endsWith("/engine.wasm")));
+  await page.waitForFunction(() => performance.getEntriesByType("resource").some((r) => r.name.endsWith("/engine.wasm.gz")));
   await link(page, `Start: ${lessons[0].title}`).click();
   await players.lesson(page, lessons[0], modes.desktop, () => {});
   await link(page, "Contents").click();

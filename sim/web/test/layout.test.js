@@ -128,7 +128,7 @@ test("cards never overlap, whatever their number and size", async () => {
 test("the caption follows the cursor, labels name their keys, and nothing moves", async (t) => {
   const page = await open(t, await serve(t, [generated.find((l) => l.name === "world-3-places-2-keys")]));
   await press(page, "cats");
-  await sees(page.locator(".caption.decisive .bad"), /^Maximiliane reads .* “cats”/);
+  await sees(page.locator(".caption.decisive .odd"), /^Maximiliane reads .* “cats”/);
   assert.equal(await page.locator(".caption small").textContent(), await page.locator(".log small").last().textContent());
   await sees(page.locator(".diagram"), "write access-list = “friends only” → ok");
   await sees(page.locator(".diagram"), "list → access-list = “everyone”, album = “cats”");

@@ -1,14 +1,16 @@
 // Tests the static site, served by a plain file server.
 
 import assert from "node:assert/strict";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
+import { gzipSync } from "node:zlib";
 import {
   button,
   digest,
   directory,
   field,
+  hears,
   idle,
   linkTo,
   look,
@@ -19,6 +21,7 @@ import {
   repeatInTerminal,
   sees,
   select,
+  settled,
   visit,
 } from "./harness.js";
 
@@ -42,13 +45,116 @@ async function stepUntil(page, step, locator) {
   }
 }
 
-test("the site is small", async () => {
-  const limit = 2.58e6;
-  // The page does not load the licences, but only links to them.
-  const loaded = (await readdir(site)).filter((name) => name.endsWith(".gz") && name !== "licences.txt.gz");
-  const files = await Promise.all(loaded.map((name) => stat(join(site, name))));
-  const bytes = files.reduce((sum, file) => sum + file.size, 0);
-  assert(bytes > 0 && bytes <= limit, `the .gz files have ${bytes} bytes, want at most ${limit}`);
+test("the site is small, also on a server that does not compress", async (t) => {
+  const page = await visit(t, "#sandbox");
+  await sees(page, "Your turn");
+  function checkSize(limit, sizeOf) {
+    const bytes = [...page.served].reduce((sum, [name, body]) => sum + sizeOf(body, name), 0);
+    assert(bytes <= limit, `the first result needs ${bytes} bytes, want at most ${limit}`);
+  }
+  checkSize(3.25e6, (body) => body.length);
+  checkSize(2.58e6, (body, name) => (name.endsWith(".gz") ? body : gzipSync(body)).length);
+});
+
+test("the engine starts if the browser has already unpacked it", async (t) => {
+  await sees(await visit(t, "#sandbox", { encodesGz: true }), "Your turn");
+});
+
+async function guess(page) {
+  await button(page, "The old page").press("Enter");
+  await sees(page, "You were right.");
+}
+
+test("a stale read has a mark, and forced colours hide neither the caption nor the guess", async (t) => {
+  const page = await visit(t, "#near-and-far", { forcedColors: "active" });
+  await guess(page);
+  await sees(page.locator(".diagram"), "read → “old” ✗");
+  assert.match(await onMap(page, "Tokyo").ariaSnapshot(), /Problem: Ken got “old”/);
+  await hears(page, /^You were right\. Problem: Ken reads .* gets “old”/);
+  await settled(page.locator(".scene"));
+  const caption = page.locator(".caption .layers");
+  const withoutSpacers = await caption.screenshot({ style: ".caption .layers > :not(p) { opacity: 0 }" });
+  assert(withoutSpacers.equals(await caption.screenshot()), "the spacers cover the caption");
+  const decorations = await page.locator(".choices button").evaluateAll((all) => all.map((e) => getComputedStyle(e).textDecorationLine));
+  assert.deepEqual(decorations.toSorted(), ["none", "underline"]);
+});
+
+test("at a zoom of 200 %, nothing covers the focus", async (t) => {
+  const page = await visit(t, "#near-and-far", { viewport: { width: 640, height: 360 } });
+  await guess(page);
+  await look(page, "zoomed");
+  for (let tabs = 0; tabs < 25; tabs++) {
+    await page.keyboard.press("Tab");
+    const covered = await page.locator(".to-conclusion").evaluate((bar) => {
+      const focused = document.activeElement;
+      const [a, b] = [focused, bar].map((e) => e.getBoundingClientRect());
+      return focused !== bar && a.top >= b.top && a.bottom <= b.bottom ? focused.outerHTML : "";
+    });
+    assert.equal(covered, "");
+  }
+});
+
+test("the sandbox shows and says what a model allows and costs", async (t) => {
+  const page = await visit(t, "#sandbox", { viewport: { width: 1280, height: 720 } });
+  await sees(page, "Your turn");
+  for (const model of (await page.locator(".intro fieldset button").allTextContents()).toReversed()) {
+    await act(page, model);
+    await hears(page, `${model}. Violated: `);
+    for (const selector of [".summary", ".task [tabindex]"]) {
+      const bottom = await page.locator(selector).evaluate((e) => e.getBoundingClientRect().bottom + scrollY);
+      assert(bottom <= 720, `with ${model}, ${selector} ends at ${bottom}`);
+    }
+  }
+  await act(page, "Task 2");
+  await act(page, "Bounded staleness");
+  await hears(page, /Requests that failed: 1\. Solved\./);
+  await sees(page.locator(".summary"), "Requests that failed: 1.");
+  await act(page, "Read");
+  await hears(page, /^Action 1: Ann reads/);
+});
+
+test("the sandbox says what has happened, and nothing about an earlier run", async (t) => {
+  const page = await visit(t, "#sandbox");
+  await sees(page, "Your turn");
+  for (const place of ["Virginia", "Oregon"]) {
+    await press(page, "To the start");
+    await select(page, "Place", place);
+    await act(page, "Read");
+    await hears(page, new RegExp(`^Action .: Ann reads the key “page” in ${place}`));
+  }
+  await act(page, "Undo");
+  await hears(page, /^Removed: Read page: Ann in Virginia\./);
+  await act(page, "Undo");
+
+  await press(page, "To the end");
+  await press(page, "Show me");
+  const violation = await page.locator(".badges p").first().textContent();
+  await hears(page, violation);
+  const time = await page.locator(".clock").textContent();
+  await act(page, "Causal session");
+  await press(page, "To the start");
+  while ((await page.locator(".clock").textContent()) !== time) await press(page, "Step forward");
+  await hears(page, `${time}. `);
+});
+
+test("a damaged engine is reported", async (t) => {
+  const page = await visit(t, "#lessons", { serviceWorkers: "block" });
+  await page.route("**/engine.wasm.gz", (route) => route.fulfill({ body: "<!doctype html>" }));
+  await page.evaluate(() => (location.hash = "sandbox"));
+  await page.reload();
+  await sees(page, "engine.wasm.gz is incomplete or damaged. Reload the page.");
+});
+
+test("the last Inject and the last Undo keep the focus", async (t) => {
+  const page = await visit(t, "#break-it");
+  await button(page, "Inject").waitFor();
+  for (const name of ["Inject", "Undo"]) {
+    while (await button(page, name).count()) {
+      await button(page, name).first().press("Enter");
+      await idle(page);
+    }
+    assert(await page.evaluate(() => document.activeElement !== document.body), `${name} has lost the focus`);
+  }
 });
 
 test("time plays, steps back and scrubs", async (t) => {

@@ -51,9 +51,8 @@ test("serve follows the edits of a file, and shows its mistakes", async (t) => {
   await writeFile(file, text.replace("The exam room", "My own title"));
   await sees(page.getByRole("heading"), "My own title");
 
-  const engine = await fetch(`${url}/engine.wasm`, { method: "HEAD", headers: { "Accept-Encoding": "gzip" } });
-  assert.equal(engine.headers.get("Content-Encoding"), "gzip");
-  const again = await fetch(`${url}/engine.wasm`, { headers: { "Accept-Encoding": "gzip", "If-None-Match": engine.headers.get("ETag") } });
+  const engine = await fetch(`${url}/engine.wasm.gz`, { method: "HEAD" });
+  const again = await fetch(`${url}/engine.wasm.gz`, { headers: { "If-None-Match": engine.headers.get("ETag") } });
   assert.equal(again.status, 304);
 });
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, idle, look, phone, press, sees, visit } from "./harness.js";
+import { button, hears, idle, look, phone, press, sees, visit } from "./harness.js";
 
 const editor = (page) => page.getByRole("textbox", { name: "History" });
 const verdicts = async (page) => (await page.locator(".verdicts b").allTextContents()).join(" ");
@@ -18,6 +18,7 @@ test("a clicker leads through the example histories", async (t) => {
       assert.equal(await page.locator(".choices .right").count(), 0, "the answer comes early");
       await page.keyboard.press("PageDown");
       await sees(page, `${model}: ${model === answer ? "yes" : "no"}.`);
+      await hears(page, `${model}: ${model === answer ? "yes" : "no"}.`);
       assert(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), `example ${i + 1} does not fit the screen`);
       if (model === answer) break;
     }
@@ -47,6 +48,7 @@ test("a clicker leads through the example histories", async (t) => {
     "C’s R(x)1 must precede C’s R(x)0, which C did later.",
     "C’s R(x)0 must precede A’s W(x)1, which overwrites the initial 0.",
   ]);
+  await hears(page, (await page.locator(".cycle li").allTextContents()).join(" "));
   const bars = page.locator(".proof rect");
   assert.notEqual(await bars.first().getAttribute("fill"), await bars.last().getAttribute("fill"));
 });
@@ -59,10 +61,11 @@ test("a typed history is judged, is a link, and outlasts a mistake", async (t) =
   await idle(page);
   await button(page, "Sequential").tap();
   await sees(page, "You were right.");
+  await hears(page, "You were right. The answer is “Sequential”. Sequential: yes.");
   assert.equal(await verdicts(page), "no yes yes yes");
   await sees(page, "Sequential: yes.");
   await press(page, "Linearizable no");
-  await page.getByRole("img", { name: "Marked: Zoë’s W(x)a, Max’s R(x)NIL", exact: true }).waitFor();
+  await page.getByRole("img", { name: "Marked: Zoë’s W(x)a, Max’s R(x)NIL." }).waitFor();
   await look(page, "history-phone");
 
   await press(page, "Causal yes");
@@ -90,4 +93,39 @@ test("a typed history is judged, is a link, and outlasts a mistake", async (t) =
   await sees(page.getByRole("alert"), "at most 100 characters");
   await editor(page).fill(text);
   await page.getByRole("alert").waitFor({ state: "detached" });
+});
+
+test("a proof says in words what overlaps, and whose operation is meant", async (t) => {
+  const page = await visit(t, "#history");
+  const show = (text, model) => page.goto(new URL(`#history?${new URLSearchParams({ text, model })}`, page.url()).href);
+  for (const [text, order] of [
+    ["A: W(x)1\nB: R(x)0", "A’s W(x)1; B’s R(x)0, which overlaps A’s W(x)1."],
+    ["A: W(x)1\nB:       R(x)0", "A’s W(x)1; B’s R(x)0."],
+  ]) {
+    await show(text, "");
+    await page.getByRole("img", { name: `In the order in which they begin: ${order}`, exact: true }).waitFor();
+  }
+  await show("Ann: W(x)1\nBen:       R(x)1\nEve:             R(x)1", "Linearizable");
+  await sees(page, "W(x)1 → Ben’s R(x)1 → Eve’s R(x)1");
+  await show("Ann: W(x)a\nBen: W(x)b\nCleo: R(x)a R(x)b\nDan: R(x)b R(x)a", "Sequential");
+  await sees(page, "Ann’s W(x)a must precede Ben’s W(x)b, because Cleo reads a and then b.");
+});
+
+test("a verdict is spoken even if it equals the previous one", async (t) => {
+  const page = await visit(t, "#history");
+  await page.locator("#status").evaluate((status) => {
+    window.spoken = [];
+    new MutationObserver(() => window.spoken.push(status.textContent)).observe(status, {
+      childList: true,
+      characterData: true,
+      subtree: true,
+    });
+  });
+  for (const times of [1, 2]) {
+    await editor(page).fill(`A: W(x)${times}\nB:        R(x)${times}`);
+    await sees(page.locator(".proof"), `R(x)${times}`);
+    await idle(page);
+    await press(page, "Linearizable");
+    await page.waitForFunction((times) => window.spoken.filter((text) => text.startsWith("You were right.")).length === times, times);
+  }
 });

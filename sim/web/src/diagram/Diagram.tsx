@@ -190,15 +190,7 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
   const moments = useMemo(
     () => (
       <g>
-        {fixed.moments.map(
-          (m) =>
-            shownAt(m, time) ??
-            (cursor?.future && (
-              <g fill-opacity="0.45" stroke-opacity="0.45">
-                {m.element}
-              </g>
-            )),
-        )}
+        {fixed.moments.map((m) => shownAt(m, time) ?? (cursor?.future && <g class="diagram-later">{m.element}</g>))}
       </g>
     ),
     [fixed, passed, cursor?.future],

@@ -15,6 +15,27 @@ export async function loadLessons(url: string | URL): Promise<Lesson[]> {
   return (await download(url)).json();
 }
 
+/**
+ * Returns the content of a .gz file. The page unpacks it, because many servers would send the engine uncompressed. Some
+ * declare the file as an encoding, in which case the browser has unpacked it already.
+ */
+async function unpack(response: Response): Promise<ArrayBuffer> {
+  const body = await response.arrayBuffer();
+  const [first, second] = new Uint8Array(body);
+  const isGzip = first === 0x1f && second === 0x8b; // RFC 1952, section 2.3.1
+  if (!isGzip) return body;
+  return new Response(new Blob([body]).stream().pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
+}
+
+async function compile(url: string | URL): Promise<WebAssembly.Module> {
+  const response = await download(url);
+  try {
+    return await WebAssembly.compile(await unpack(response));
+  } catch (cause) {
+    throw new Error(`${url} is incomplete or damaged. Reload the page.`, { cause });
+  }
+}
+
 /** How many ms an aborted run may continue before its worker is replaced. Most runs end sooner than a new worker would be ready. */
 const grace = 2000;
 
@@ -34,8 +55,7 @@ export class Engine {
   private queue: Promise<unknown> = Promise.resolve();
 
   constructor(wasm: string | URL) {
-    // compileStreaming is not used, because it needs a content type that some static hosts do not send.
-    this.module = download(wasm).then(async (response) => WebAssembly.compile(await response.arrayBuffer()));
+    this.module = compile(wasm);
     this.module.catch(() => {}); // ask reports the error
   }
 

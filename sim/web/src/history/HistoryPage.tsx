@@ -6,10 +6,11 @@ import { LessonLink, Onward, type PageProps } from "../course/navigation";
 import { historyPage, modelsPage } from "../course/outline";
 import { Reference } from "../course/Reference";
 import { useLoad } from "../hooks";
-import { Choices, Fold, Verdict } from "../learn/parts";
+import { Choices, Fold, Verdict, verdictOf } from "../learn/parts";
 import { judge } from "../learn/run";
+import { useAnnouncement } from "../status";
 import { examples, models } from "./content";
-import { Proof } from "./Proof";
+import { Proof, summaryOf } from "./Proof";
 import "./history.css";
 
 const question = {
@@ -69,10 +70,16 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   const solved = verdicts && reached >= decisive;
   const show = (model: number) => verdicts && update({ ...state, shown: model, reached: Math.max(reached, model) });
   // A guess that is too strong gets its refutation, and any other the proof of the answer.
-  const choose = (guess: number) => verdicts && update({ text, guess, shown: Math.min(guess, decisive), reached: decisive });
+  const choose = (guess: number) =>
+    verdicts && update({ text, guess, shown: Math.min(guess, decisive), reached: decisive });
+
+  const solution = answer < models.length ? `The answer is “${models[answer].name}”.` : "None of the four allows it.";
+  useAnnouncement("result", solved ? verdictOf(guess, answer) + solution : "");
+  useAnnouncement("proof", verdicts && shown >= 0 ? summaryOf(judged!, shown) : "");
 
   const example = examples.find((e) => e.text === text);
   const following = examples[example ? examples.indexOf(example) + 1 : 0];
+  useAnnouncement("page", example ? `Example ${examples.indexOf(example) + 1}: ${example.title}.` : "");
   // The browser's Back button returns to the user's own text.
   const openExample = (text: string) => update(stateOf(text), { newEntry: !example });
   function onward() {
@@ -104,14 +111,14 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
             </button>
           ))}
         </div>
-        <div class="stack proof" aria-live="polite">
+        <div class="stack proof">
           {judged && <Proof key={judged.text} judgement={judged} model={verdicts && shown >= 0 ? shown : undefined} />}
           {!judged && !error && <p class="loading">Loading …</p>}
           {solved && (
             <p>
               <Verdict guess={guess} answer={answer} />
-              {answer < models.length ? `The answer is “${models[answer].name}”.` : "None of the four allows it."}{" "}
-              {example?.explanation} <LessonLink stop={outline.stops.find((s) => s.id === example?.lesson)} />
+              {solution} {example?.explanation}{" "}
+              <LessonLink stop={outline.stops.find((s) => s.id === example?.lesson)} />
             </p>
           )}
         </div>
@@ -145,7 +152,13 @@ function Editor({ text, error, set, openExample }: EditorProps) {
   if (!titles.has(text)) titles.set(text, "Your own");
   return (
     <>
-      <Select label="Example" value={text} set={openExample} options={[...titles.keys()]} name={(text) => titles.get(text)!} />
+      <Select
+        label="Example"
+        value={text}
+        set={openExample}
+        options={[...titles.keys()]}
+        name={(text) => titles.get(text)!}
+      />
       <label class="field">
         History
         <textarea

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { Scroll } from "../controls";
 import type { Judgement } from "../engine";
+import { list } from "../format";
 import { colour, grey } from "../map/WorldMap";
 import { models } from "./content";
 
@@ -21,6 +22,42 @@ function nameOf({ clients, operations }: History, i: number): string {
   return `${clients[client]}’s ${which}${label}`;
 }
 
+/** Returns the labels of an order. It names the client only where a label occurs more than once. */
+function labelsOf(history: History, order: number[]): string[] {
+  const labels = order.map((i) => history.operations[i].label);
+  const isUnique = (label: string) => labels.indexOf(label) === labels.lastIndexOf(label);
+  return labels.map((label, position) => (isUnique(label) ? label : nameOf(history, order[position])));
+}
+
+/** Says what the picture shows about time, which a screen reader cannot tell from the spaces of the text. */
+function describe(history: History): string {
+  const { operations } = history;
+  const byStart = [...operations.keys()].sort((a, b) => operations[a].from - operations[b].from);
+  const parts = byStart.map((i, position) => {
+    const running = byStart.slice(0, position).filter((j) => operations[j].to > operations[i].from);
+    const overlap = running.length > 0 ? `, which overlaps ${list(running.map((j) => nameOf(history, j)))}` : "";
+    return nameOf(history, i) + overlap;
+  });
+  return `In the order in which they begin: ${parts.join("; ")}.`;
+}
+
+const sentenceOf = (history: History, step: Step) =>
+  `${nameOf(history, step.from)} must precede ${nameOf(history, step.to)}, ${reasonOf(history, step)}.`;
+
+/** Begins the sentence that introduces a model's circle. */
+function whoseOrder({ history, verdicts }: Judgement, model: number): string {
+  return models[model].perClient ? `For ${history.clients[verdicts[model].client]}, any order` : "Any order";
+}
+
+/** Returns the verdict of a model as it is spoken, with the steps of its circle. */
+export function summaryOf(judgement: Judgement, model: number): string {
+  const { allowed, cycle } = judgement.verdicts[model];
+  const verdict = `${models[model].name}: ${allowed ? "yes" : "no"}.`;
+  if (!cycle) return verdict;
+  const circle = `${whoseOrder(judgement, model)} that respects ${models[model].respects} would go in a circle.`;
+  return [verdict, circle, ...cycle.map((step) => sentenceOf(judgement.history, step))].join(" ");
+}
+
 /** A read has the colour of the write that it returns. The writes to a key get consecutive colours, so that six can differ. */
 function colourOf({ operations }: History, { source }: Operation): string {
   const writes = operations.filter((o) => o.write).sort((a, b) => a.key.localeCompare(b.key, "en"));
@@ -28,7 +65,8 @@ function colourOf({ operations }: History, { source }: Operation): string {
 }
 
 /** Without a model, it shows only the history. */
-export function Proof({ judgement: { history, verdicts }, model }: { judgement: Judgement; model?: number }) {
+export function Proof({ judgement, model }: { judgement: Judgement; model?: number }) {
+  const { history, verdicts } = judgement;
   const { clients, operations } = history;
   // The order of a client that reads nothing shows little.
   const [client, setClient] = useState(operations.findLast((o) => !o.write)?.client ?? 0);
@@ -42,7 +80,6 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
   const no = perClient
     ? `Among the marked operations, client ${clients[verdicts[model].client]} has no order of its reads and all writes`
     : "The marked operations have no order";
-  const whose = perClient ? `For ${clients[verdicts[model].client]}, any order that` : "Any order that";
   return (
     <>
       <Lanes history={history} order={orders?.[perClient ? client : 0]} instants={instants} marked={counterexample} />
@@ -52,7 +89,7 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
         </b>{" "}
         {cycle ? (
           <>
-            {whose} respects <b>{respects}</b> would go in a circle:
+            {whoseOrder(judgement, model)} that respects <b>{respects}</b> would go in a circle:
           </>
         ) : (
           <>
@@ -63,9 +100,7 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
       {cycle && (
         <ol class="cycle">
           {cycle.map((step) => (
-            <li>
-              {nameOf(history, step.from)} must precede {nameOf(history, step.to)}, {reasonOf(history, step)}.
-            </li>
+            <li>{sentenceOf(history, step)}</li>
           ))}
         </ol>
       )}
@@ -77,12 +112,19 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
                 {clients[i]}
               </button>
             )}
-            <code>{order.map((o) => operations[o].label).join(" → ")}</code>
+            <code>{labelsOf(history, order).join(" → ")}</code>
           </div>
         ))}
       </div>
     </>
   );
+}
+
+/** Reports whether the client of a step's read has itself read the first write before. */
+function readsBoth({ operations }: History, { from, via, read }: Step): boolean {
+  if (via?.length !== 1) return false;
+  const earlier = operations[via[0]];
+  return !earlier.write && earlier.source === from && earlier.client === operations[read].client;
 }
 
 /** Returns the end of the sentence "FROM must precede TO, …". */
@@ -101,6 +143,10 @@ function reasonOf(history: History, step: Step): string {
       if (from.source < 0) return `which overwrites the initial ${from.value}`;
       return `which follows ${history.operations[from.source].label}${via} and so overwrites its value`;
     case "read after both":
+      if (readsBoth(history, step)) {
+        const reader = history.clients[history.operations[step.read].client];
+        return `because ${reader} reads ${from.value} and then ${to.value}`;
+      }
       return `because ${nameOf(history, step.read)} follows both${via} and returns ${to.value}`;
   }
 }
@@ -144,7 +190,7 @@ function Lanes({ history, order = [], instants, marked = [] }: LanesProps) {
         viewBox={`0 0 ${width} ${clients.length * laneHeight}`}
         style={{ minWidth: `${columns * minColumn}rem` }}
         role="img"
-        aria-label={named.length > 0 ? `Marked: ${named.join(", ")}` : "The history, with time from left to right"}
+        aria-label={describe(history) + (named.length > 0 ? ` Marked: ${named.join(", ")}.` : "")}
       >
         {clients.map((name, i) => (
           <>

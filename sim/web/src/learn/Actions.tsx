@@ -1,9 +1,10 @@
 // The learner's own actions. Each one takes place at the current position of the time cursor.
 
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import type { Action, Ask, Fault, Lesson } from "../engine";
 import { duration, plural } from "../format";
+import { announce } from "../status";
 import { settingOf, type Recorded } from "./run";
 
 const verbs: Record<Action["do"], string> = {
@@ -36,6 +37,33 @@ function describe({ nodes, people }: Lesson, a: Action): string {
   return `${verbs[a.do]}: ${nodes[a.node].name}${to}${by}${lasts}`;
 }
 
+/** Says what has come of a request. For a fault, it says only what the fault is. */
+function outcomeOf({ lesson, recording }: Recorded, action: Action): string {
+  const rounding = 0.001; // ms
+  const operation =
+    isAsk(action) &&
+    recording.operations.find(
+      (o) =>
+        o.invoked >= action.at - rounding &&
+        o.do === action.do &&
+        o.person === (action.person ?? 0) &&
+        o.from === action.node &&
+        (o.do === "list" || o.key === action.key) &&
+        (o.do !== "put" || o.value === action.value),
+    );
+  return operation ? operation.text : `${describe(lesson, action)}.`;
+}
+
+/** Says which actions are new or, if there are none, which have been removed. */
+function changeOf(run: Recorded, before: Action[]): string {
+  const { actions = [] } = run.request;
+  const added = actions.filter((a) => !before.includes(a));
+  const removed = before.filter((a) => !actions.includes(a));
+  if (added.length > 0) return added.map((a) => `Action ${actions.indexOf(a) + 1}: ${outcomeOf(run, a)}`).join(" ");
+  if (removed.length > 1) return `Removed ${removed.length} actions.`;
+  return removed.length === 1 ? `Removed: ${describe(run.lesson, removed[0])}.` : "";
+}
+
 export function Actions({ run }: { run: Recorded }) {
   const { lesson, recording, time } = run;
   const { rules } = lesson;
@@ -64,8 +92,22 @@ export function Actions({ run }: { run: Recorded }) {
   const end = (i: number, fault: Fault) =>
     run.load({ actions: actions.with(i, { ...fault, for: time - fault.at }) }, "play", time);
 
+  const announced = useRef(actions);
+  useLayoutEffect(() => {
+    const change = changeOf(run, announced.current);
+    if (change) announce("action", change);
+    announced.current = actions;
+  }, [run.request.actions]);
+
+  // The last fault of a game removes its form, and "Undo" removes itself.
+  const frame = useRef<HTMLDivElement>(null);
+  const hadFocus = frame.current?.contains(document.activeElement);
+  useLayoutEffect(() => {
+    if (hadFocus && document.activeElement === document.body) frame.current!.focus({ preventScroll: true });
+  });
+
   return (
-    <div class="stack actions">
+    <div ref={frame} tabIndex={-1} class="stack actions">
       {!rules && <AskForm run={run} add={add} />}
       {actions.length < (rules?.faults ?? Infinity) && (
         <>
@@ -89,7 +131,7 @@ export function Actions({ run }: { run: Recorded }) {
                 {a.do === "hold" ? "Release" : "Heal"}
               </button>
             )}
-            <button class="small" onClick={() => replace(actions.toSpliced(i, 1))}>
+            <button class="small" title={describe(lesson, a)} onClick={() => replace(actions.toSpliced(i, 1))}>
               Undo
             </button>
           </li>

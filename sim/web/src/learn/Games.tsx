@@ -1,5 +1,6 @@
 import { Onward } from "../course/navigation";
 import { plural } from "../format";
+import { useAnnouncement } from "../status";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
 import { Badges, Fold, Layout, Share, type ViewProps } from "./parts";
@@ -13,6 +14,8 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
   const verdict = run.watched && run.recording?.verdict;
   // The lists are compared by identity, because a player who finds the same faults has won.
   const success = run.request.actions === rules.solution ? "This is one solution." : "You won.";
+  const headline = verdict && verdict.won ? success : "Not yet.";
+  useAnnouncement("result", verdict && !run.busy ? `${headline} ${verdict.text}` : "");
   return (
     <Layout
       run={run}
@@ -37,21 +40,19 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
                 Run the scene
               </button>
             )}
-            <div aria-live="polite">
-              {verdict && (
-                <div class="stack conclusion">
-                  <p>
-                    <b class={verdict.won ? "good" : ""}>{verdict.won ? success : "Not yet."}</b> {verdict.text}
-                  </p>
-                  {verdict.won && (
-                    <>
-                      <p>{lesson.settings[0].explanation}</p>
-                      <Onward from={lesson.id} next={next} />
-                    </>
-                  )}
-                </div>
-              )}
-            </div>
+            {verdict && (
+              <div class="stack conclusion">
+                <p>
+                  <b class={verdict.won ? "good" : ""}>{headline}</b> {verdict.text}
+                </p>
+                {verdict.won && (
+                  <>
+                    <p>{lesson.settings[0].explanation}</p>
+                    <Onward from={lesson.id} next={next} />
+                  </>
+                )}
+              </div>
+            )}
             <Log run={run} />
             <Fold title="A hint">
               <p>{rules.hint}</p>

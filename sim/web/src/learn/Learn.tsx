@@ -17,6 +17,7 @@ import {
 } from "../course/outline";
 import { HistoryPage } from "../history/HistoryPage";
 import type { Loaded } from "../hooks";
+import { announce } from "../status";
 import { BreakIt } from "./Games";
 import { LessonView } from "./Lesson";
 import { fromHash } from "./link";
@@ -54,6 +55,7 @@ export function Learn({
     if (followed) {
       document.querySelector("h1")!.focus();
       scrollTo(0, 0);
+      announce("page", stop.title); // Orca does not speak the new focus if the link that had it is gone
     }
     return () => void (document.title = "hearsay");
   }, [stop]);

@@ -12,10 +12,23 @@ import { useLoad } from "../hooks";
 import { mode } from "../lecturer/mode";
 import { conceptPanels, explanationPanels, fixPanel, glossaryPanels, Panels, type Panel } from "../lecturer/Panels";
 import { Story } from "../lecturer/Story";
+import { useAnnouncement } from "../status";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
-import { stopsOf } from "./captions";
-import { amount, Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
+import { captionsOf, sentenceOf, stopsOf } from "./captions";
+import {
+  amount,
+  Badges,
+  Choices,
+  describeCosts,
+  Fold,
+  Layout,
+  Next,
+  Share,
+  Verdict,
+  verdictOf,
+  type ViewProps,
+} from "./parts";
 import { isRecorded, record, useRun, type Recorded } from "./run";
 import { Citation, Code, showCode } from "./Source";
 import { Stage } from "./Stage";
@@ -231,6 +244,17 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
   const shown = isRecorded(run) && run.started;
   // There is nothing to guess on a slider, so its results need not wait for the playback.
   const concluded = shown && (run.watched || (part === "fix" && lesson.slider && !changed));
+  function spokenResult(): string {
+    if (!isRecorded(run)) return guess === undefined ? "" : "Starting the database.";
+    if (!concluded || changed || run.busy) return "";
+    const { id, label } = lesson.settings[current];
+    if (part === "fix" && lesson.slider) return `${label}. ${describeCosts(tried.get(id) ?? [])}`;
+    const decisive = captionsOf(run).findLast((line) => line.at <= run.climax);
+    const lead = part === "fix" ? `${label}. ` : verdictOf(guess, run.recording.answer);
+    return `${lead}${sentenceOf(decisive)} The explanation is below.`;
+  }
+  const result = useMemo(spokenResult, [run.recording, run.busy, concluded, guess]);
+  useAnnouncement("result", result);
   const lastPart = lesson.check ? "check" : fix ? "fix" : "predict";
   return (
     <Layout
@@ -262,16 +286,14 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
               Take a guess. A real database then plays the scene in your browser, over a simulated network.
             </p>
           )}
-          <div aria-live="polite">
-            {concluded &&
-              (changed ? (
-                <div class="stack conclusion">{conclusion(run)}</div>
-              ) : (
-                <Next key={part} class="conclusion" peek={part === "fix"}>
-                  {conclusion(run)}
-                </Next>
-              ))}
-          </div>
+          {concluded &&
+            (changed ? (
+              <div class="stack conclusion">{conclusion(run)}</div>
+            ) : (
+              <Next key={part} class="conclusion" peek={part === "fix"}>
+                {conclusion(run)}
+              </Next>
+            ))}
           {shown && <Log run={run} />}
         </>
       }

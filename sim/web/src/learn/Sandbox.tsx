@@ -4,10 +4,11 @@ import { useMemo, useState } from "preact/hooks";
 import { Problem, Scroll } from "../controls";
 import type { Lesson, Request } from "../engine";
 import { useLoad } from "../hooks";
+import { useAnnouncement } from "../status";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
-import { amount, Badges, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
-import { settingOf, isRecorded, record, useRun } from "./run";
+import { amount, Badges, describeCosts, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
+import { settingOf, isRecorded, record, useRun, type Recorded } from "./run";
 import { Stage } from "./Stage";
 import { Tasks } from "./Tasks";
 
@@ -36,7 +37,8 @@ export function Sandbox({ lesson, request, heading, next }: ViewProps) {
               </button>
             ))}
           </fieldset>
-          <p class="note" role="status">
+          {isRecorded(run) && <Outcome run={run} />}
+          <p class="note">
             {setting.explanation}{" "}
             {setting.code && (
               <>
@@ -81,6 +83,26 @@ export function Sandbox({ lesson, request, heading, next }: ViewProps) {
         )
       }
     />
+  );
+}
+
+/** Sums up the badges and the costs, which are below the window when a model is chosen. */
+function Outcome({ run }: { run: Recorded }) {
+  const { guarantees, costs } = run.recording;
+  const violated = guarantees.filter((g) => g.broken).map((g) => g.term);
+  const anomalies = `${violated.join(", ") || "nothing"}.`;
+  const price = describeCosts(costs.filter((cost) => !cost.id.startsWith("served-")));
+  // Almost every action moves a cost a little, which is no reason to speak the whole summary again.
+  const { label } = settingOf(run);
+  const spoken = useMemo(() => `${label}. Violated: ${anomalies} ${price}`, [label, anomalies]);
+  useAnnouncement("model", spoken);
+  return (
+    <div class="summary">
+      <p>
+        <b>Violated:</b> {anomalies}
+      </p>
+      <p>{price}</p>
+    </div>
   );
 }
 

@@ -41,7 +41,7 @@ export function Stage({ run }: { run: Run }) {
               cuts={[]}
             />
           )}
-          <p class="caption" role="status">
+          <p class="caption">
             <small>{run.error ? "The scene could not be played." : "Starting the database …"}</small>
           </p>
         </div>

@@ -4,6 +4,7 @@ import { useRef, useState } from "preact/hooks";
 import { Onward } from "../course/navigation";
 import type { Stop } from "../course/outline";
 import { useFinish, useProgress } from "../course/progress";
+import { useAnnouncement } from "../status";
 import { Fold } from "./parts";
 import type { Recorded } from "./run";
 
@@ -19,6 +20,9 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   const task = tasks[current];
   const verdict = run.recording.tasks![current];
   useFinish(idOf(current), verdict.won);
+  const success = revealed ? "This is one solution." : "Solved.";
+  const state = verdict.won ? success : `Task ${current + 1} is not solved yet.`;
+  useAnnouncement("task", `${state} ${verdict.text}`);
   const following = [...tasks.keys()]
     .map((i) => (current + 1 + i) % tasks.length)
     .find((i) => i !== current && isOpen(i));
@@ -54,13 +58,13 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
           ))}
         </div>
       </div>
-      <div ref={statement} tabIndex={-1} class="stack" aria-live="polite">
+      <div ref={statement} tabIndex={-1} class="stack">
         <p>
           <b>{task.text}</b>
         </p>
         {verdict.won ? (
           <p>
-            <b class="good">{revealed ? "This is one solution." : "Solved."}</b> {verdict.text}
+            <b class="good">{success}</b> {verdict.text}
           </p>
         ) : (
           <p class="note">Not yet. {verdict.text}</p>

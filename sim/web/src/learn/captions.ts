@@ -34,6 +34,9 @@ interface Arrival {
   agreed: boolean;
 }
 
+/** Returns a line as it is spoken. The first word stands for the cross that the page shows. */
+export const sentenceOf = (line?: Line) => [line?.odd && "Problem:", line?.text, line?.why].filter(Boolean).join(" ");
+
 const byTime = (a: Line, b: Line) => a.at - b.at;
 
 /** Returns a line for each fault, operation and note. */

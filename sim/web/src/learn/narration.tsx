@@ -2,23 +2,36 @@
 
 import { useMemo } from "preact/hooks";
 import { duration } from "../format";
-import { captionsOf, linesOf, type Line } from "./captions";
+import { useAnnouncement } from "../status";
+import { captionsOf, linesOf, sentenceOf, type Line } from "./captions";
 import type { Recorded } from "./run";
+
+/** Says where the cursor is. While the run plays, that is the latest line, unless the next one replaces it. */
+function positionOf({ started, busy, playing, time }: Recorded, line?: Line): string {
+  if (!started || busy) return "";
+  if (playing) return line?.passing ? "" : sentenceOf(line);
+  if (!line) return `${duration(time)}. Nothing has happened yet.`;
+  return `${duration(time)}. ${duration(line.at) === duration(time) ? "" : "Last event: "}${sentenceOf(line)}`;
+}
 
 /** Shows the latest line at the cursor, or `intro` before the first one. It is always as high as the longest line. */
 export function Caption({ run, intro }: { run: Recorded; intro: string }) {
   const lines = useMemo(() => captionsOf(run), [run.recording]);
   const spacers = useMemo(
-    () => [{ text: intro, why: "" }, ...lines].map((l) => <span data-text={`${l.text} ${l.why ?? ""}`} />),
+    () =>
+      [intro, ...lines.map((l) => `${l.odd ? "✗ " : ""}${l.text} ${l.why ?? ""}`)].map((text) => (
+        <span data-text={text} />
+      )),
     [lines],
   );
   const line = run.started ? lines.findLast((l) => l.at <= run.time) : undefined;
+  useAnnouncement("cursor", positionOf(run, line));
   return (
     <div class={line?.decisive ? "caption decisive" : "caption"}>
       <p class="clock">{run.started && duration(run.time)}</p>
       <div class="layers">
         <p>
-          <span class={line?.odd ? "bad" : ""}>{line?.text}</span>{" "}
+          <span class={line?.odd ? "odd" : ""}>{line?.text}</span>{" "}
           {line ? <small class="reason">{line.why}</small> : <small>{intro}</small>}
         </p>
         {spacers}
@@ -27,12 +40,12 @@ export function Caption({ run, intro }: { run: Recorded; intro: string }) {
   );
 }
 
-/** Narrates the run up to the cursor. Clicking a line moves the cursor to it. */
+/** Narrates the run up to the cursor. Clicking a line moves the cursor to it. The caption does the speaking. */
 export function Log({ run }: { run: Recorded }) {
   const item = ({ at, text, odd, why }: Line) => (
-    <button class={odd ? "odd" : ""} onClick={() => run.seek(at)}>
+    <button onClick={() => run.seek(at)}>
       <time>{duration(at)}</time>
-      <span>
+      <span class={odd ? "odd" : ""}>
         {text}
         {why && <small>{why}</small>}
       </span>
@@ -40,7 +53,7 @@ export function Log({ run }: { run: Recorded }) {
   );
   const lines = useMemo(() => linesOf(run.recording).map((l) => ({ at: l.at, item: item(l) })), [run.recording]);
   return (
-    <div class="log" role="log" aria-label="The story so far">
+    <div class="log" role="log" aria-live="off" aria-label="The story so far">
       {lines
         .filter((l) => run.watched || l.at <= run.time)
         .map((l) => (

@@ -10,6 +10,7 @@ import { Download, Snippet } from "../lecturer/Embed";
 import { addressOf, isStacked, mayAttract } from "../lecturer/mode";
 import { usePresented } from "../lecturer/Presenter";
 import { addPlaces } from "../map/places";
+import { announce } from "../status";
 import type { Recorded, Run } from "./run";
 
 export interface ViewProps {
@@ -118,16 +119,27 @@ export function Choices({
   );
 }
 
-export function Verdict({ guess, answer }: { guess?: number; answer: number }) {
-  if (guess === undefined) return null;
-  return <b class={guess === answer ? "good" : "bad"}>{guess === answer ? "You were right. " : "Not this time. "}</b>;
+/** Says whether a guess was right, if there was one. */
+export function verdictOf(guess: number | undefined, answer: number): string {
+  if (guess === undefined) return "";
+  return guess === answer ? "You were right. " : "Not this time. ";
 }
 
-export function amount({ value, unit, failed, unfinished }: Cost) {
+export function Verdict({ guess, answer }: { guess?: number; answer: number }) {
+  if (guess === undefined) return null;
+  return <b class={guess === answer ? "good" : "bad"}>{verdictOf(guess, answer)}</b>;
+}
+
+function textOf({ value, unit, failed, unfinished }: Cost): string {
   if (unfinished) return "not yet";
-  if (failed) return <span class="bad">{duration(value)}, failed</span>;
+  if (failed) return `${duration(value)}, failed`;
   return unit === "ms" ? duration(value) : String(value);
 }
+
+export const amount = (cost: Cost) => (cost.failed ? <span class="bad">{textOf(cost)}</span> : textOf(cost));
+
+/** Returns a sentence for each cost. */
+export const describeCosts = (costs: Cost[]) => costs.map((cost) => `${cost.label}: ${textOf(cost)}.`).join(" ");
 
 export function Fold({ title, open, children }: { title: string; open?: boolean; children: ComponentChildren }) {
   return (
@@ -145,6 +157,7 @@ export function Badges({ run }: { run: Recorded }) {
   const time = explained?.broken!.at === run.time ? Infinity : run.time;
   function explain(guarantee: GuaranteeResult) {
     setExplained(guarantee);
+    announce("violation", guarantee.broken!.text);
     run.seek(guarantee.broken!.at);
   }
   return (
@@ -163,7 +176,7 @@ export function Badges({ run }: { run: Recorded }) {
                   <button class="link" onClick={() => explain(guarantee)}>
                     Show me
                   </button>
-                  <p aria-live="polite">{guarantee === explained && guarantee.broken!.text}</p>
+                  <p>{guarantee === explained && guarantee.broken!.text}</p>
                 </>
               )}
             </li>

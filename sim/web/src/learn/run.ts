@@ -12,7 +12,7 @@ let engine: Engine | undefined;
 let offline: Promise<unknown> | undefined;
 
 /** Starts to download and compile the engine, unless that has begun already. */
-export const startEngine = () => (engine ??= new Engine("engine.wasm"));
+export const startEngine = () => (engine ??= new Engine("engine.wasm.gz"));
 
 export const record = (lesson: Lesson, request: Request, signal?: AbortSignal) =>
   ask({ lesson, request }, signal) as Promise<Recording>;

@@ -108,13 +108,9 @@ export function LiveMap({ cluster, replicas, subject, change, read }: Props) {
     const text = replica ? describeEntry(replica.holds) : (shortNames[node.condition] ?? node.condition);
     const value = replica ? <Held entry={replica.holds} others={valuesOf(replicas)} /> : <Value text={text} />;
     const look = isFailing(node) ? "failing" : "";
+    const name = `Read at ${node.name}: ${text}${isFailing(node) ? ` (${node.condition})` : ""}`;
     return replica ? (
-      <button
-        class={look}
-        aria-label={`Read at ${node.name}: ${text}`}
-        title={`Read at ${node.name}: ${text}`}
-        onClick={() => read(node)}
-      >
+      <button class={look} aria-label={name} title={name} onClick={() => read(node)}>
         {value}
       </button>
     ) : (

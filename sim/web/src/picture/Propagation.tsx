@@ -36,7 +36,7 @@ export function Propagation({ run, time, colours }: PictureProps) {
   function status({ write, sent, arrives }: Transit) {
     const age = Math.min(time, arrives) - operations[write].returned;
     if (time < operations[write].returned) return "";
-    if (arrives <= time) return <span class={age > bound ? "bad" : "good"}>arrived after {seconds(age)}</span>;
+    if (arrives <= time) return <span class={age > bound ? "odd" : "good"}>arrived after {seconds(age)}</span>;
     if (time >= operations[write].returned + bound) return <b class="bad">overdue</b>;
     return `${time < sent ? "waits" : "on its way"}, ${seconds(bound - age)} left`;
   }

@@ -107,7 +107,7 @@ function Story({ diagram }: { diagram: FailureDiagram }) {
       <Diagram figure={figure} title="The failure" legend={legend} />
       <ol class="notes">
         {diagram.notes.map((n) => (
-          <li class={n.kind === "wrong" ? "bad" : ""}>{sentence(n)}</li>
+          <li class={n.kind === "wrong" ? "odd" : ""}>{sentence(n)}</li>
         ))}
       </ol>
     </>
