@@ -166,7 +166,7 @@ test("an export needs nothing else, and marks its breaks", async (t) => {
   assert.doesNotMatch(svg, /var\(|<style|<script|href/);
   const file = await open(t, `data:image/svg+xml,${encodeURIComponent(svg)}`);
   const shown = await file.locator("text").allTextContents();
-  for (const text of ["Frankfurt", "Ben", "time", "isolated", "lost", "read → error", "request, response"])
+  for (const text of ["Frankfurt", "Ben", "time", "isolated", "lost", "read → error ✗", "request, response"])
     assert(shown.includes(text), `${shown} lacks ${text}`);
   assert(shown.some((text) => text.endsWith("skipped")));
   assert.equal(await file.locator("parsererror").count(), 0);
