@@ -24,7 +24,7 @@ func fiveRegions(faults ...sim.Fault) sim.Config {
 // node.
 func propagation(t testing.TB, cfg sim.Config) (sim.Stats, *consistency.Samples) {
 	t.Helper()
-	r, err := (&scenario.Case{Config: cfg}).Run(nil)
+	r, err := (&scenario.Case{Config: sim.Random(cfg)}).Run(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

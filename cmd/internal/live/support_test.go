@@ -2,6 +2,7 @@ package live
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,25 @@ func TestScenarioReachesRealNodes(t *testing.T) {
 		check("differences", support.Differs, tt.differs)
 		if got := string(wanMatrix(cfg)); !strings.Contains(got, tt.matrix) {
 			t.Errorf("%s: the matrix is\n%swant %s", tt.text, got, tt.matrix)
+		}
+	}
+}
+
+// A plan can set any field of Tuning, and real nodes must not ignore one silently.
+func TestNoTuningIsIgnored(t *testing.T) {
+	for field := range reflect.TypeFor[sim.Tuning]().Fields() {
+		cfg := caseOf(t, "").Config.Complete()
+		before := Check(cfg, Setup{})
+		switch value := reflect.ValueOf(&cfg.Tuning).Elem().FieldByIndex(field.Index); {
+		case value.CanInt():
+			value.SetInt(1)
+		case value.CanUint():
+			value.SetUint(1)
+		default:
+			value.SetBool(true)
+		}
+		if reflect.DeepEqual(Check(cfg, Setup{}), before) {
+			t.Errorf("Check does not mention Tuning.%s", field.Name)
 		}
 	}
 }
