@@ -107,10 +107,10 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 		return
 	}
 	remaining := p.remainingReports()
-	var resolved, maxTimestamp clock.Timestamp
+	maxTimestamp := p.maxTimestamp()
+	var resolved clock.Timestamp
 	for _, report := range remaining {
 		resolved = clock.Later(resolved, report.resolved)
-		maxTimestamp = clock.Later(maxTimestamp, report.maxTimestamp)
 	}
 
 	for i := range e.Removed {
@@ -120,6 +120,7 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 		})
 		stillHeld := intersect(r.Ranges, reportedRanges(remaining, r.Node))
 		r.Ranges = Union(append(collected, stillHeld...))
+		r.MaxTimestamp = clock.Earlier(r.MaxTimestamp, maxTimestamp)
 	}
 
 	for _, id := range p.removals {
@@ -155,6 +156,22 @@ func (e *Epoch) countRanges() int {
 // remainingReports returns the reports of the members that p does not remove.
 func (p *proposal) remainingReports() []memberReport {
 	return slices.DeleteFunc(slices.Clone(p.reports), func(report memberReport) bool { return slices.Contains(p.removals, report.node) })
+}
+
+// maxTimestamp returns a timestamp above every write that a remaining member had when it reported.
+// p must remove a member, because only then do all remaining members report one.
+//
+// A write that was stored before the reports, and that no remaining member had, is discarded by the
+// removal. The result is therefore also a bound on the writes that survive from any earlier epoch,
+// and replaces a higher bound of such an epoch. That matters if the member whose timestamp set the
+// earlier bound was far ahead, and is being removed for it: nobody else would reach that bound
+// until the true time did.
+func (p *proposal) maxTimestamp() clock.Timestamp {
+	var highest clock.Timestamp
+	for _, report := range p.remainingReports() {
+		highest = clock.Later(highest, report.maxTimestamp)
+	}
+	return highest
 }
 
 // reportedRanges returns the writes of the node id that the remaining members have, except those of

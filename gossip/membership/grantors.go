@@ -28,7 +28,8 @@ type GrantorSet struct {
 	Epoch    uint64         // the epoch in which the set last changed
 	// MinResolved is set if several unreachable grantors were removed at once. They may have
 	// acknowledged writes that the remaining grantors lack, so each remaining grantor grants
-	// nothing until its resolved timestamp has reached MinResolved.
+	// nothing until its resolved timestamp has reached MinResolved. A later removal may lower it;
+	// see proposal.maxTimestamp.
 	MinResolved clock.Timestamp
 }
 
@@ -111,6 +112,9 @@ func (e *Epoch) setGrantors(current *Epoch, p *proposal) bool {
 				return false
 			}
 		}
+		if len(p.removals) > 0 {
+			set.MinResolved = clock.Earlier(set.MinResolved, p.maxTimestamp())
+		}
 		e.GrantorSets = append(e.GrantorSets, set)
 	}
 	return true
@@ -188,9 +192,11 @@ func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch) bool {
 	if len(remaining) == 0 {
 		remaining = e.firstGrantors(set.Region)
 	}
-	*set = GrantorSet{Region: set.Region, Grantors: remaining, Epoch: e.Number}
-	for _, report := range p.remainingReports() {
-		set.MinResolved = clock.Later(set.MinResolved, report.maxTimestamp)
+	*set = GrantorSet{
+		Region:      set.Region,
+		Grantors:    remaining,
+		Epoch:       e.Number,
+		MinResolved: p.maxTimestamp(),
 	}
 	return true
 }

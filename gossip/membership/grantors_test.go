@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
@@ -42,6 +43,51 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	if set.MinResolved.IsZero() {
 		t.Error("MinResolved is zero, so n0 may grant leases before it has caught up")
 	}
+}
+
+// A member whose timestamps are an hour ahead raises the bounds that a removal records. They must
+// hold for as long as it stays, because the others may still get its writes, and fall when it goes.
+func TestBoundsFallWithTheMemberThatRaisedThem(t *testing.T) {
+	w := grownNet(t, 1, 8)
+	ahead := w.sites[5]
+	high := clock.Timestamp{Wall: int64(time.Hour)}
+	ahead.lastTimestamp = high
+	check := func(when string, low, high clock.Timestamp) {
+		t.Helper()
+		removed, _ := w.sites[0].disk.Epoch.WasRemoved("n2")
+		for name, bound := range map[string]clock.Timestamp{
+			"MinResolved":        w.grantors().MinResolved,
+			"MaxTimestamp of n2": removed.MaxTimestamp,
+		} {
+			if bound.Compare(low) <= 0 || bound.Compare(high) >= 0 {
+				t.Errorf("%s, %s is %v, want it between %v and %v", when, name, bound, low, high)
+			}
+		}
+	}
+
+	ids := []store.NodeID{"n2", "n4", "n6"}
+	for _, id := range ids {
+		w.site(id).down = true
+	}
+	w.run(6 * time.Second)
+	a := w.sites[0].membership
+	a.SetSwitchedOff(ids)
+	if err := a.Forget(w.now, ids, unforced); err != nil {
+		t.Fatal(err)
+	}
+	if !w.until(20*time.Second, func() bool { return w.allExclude(ids...) }) {
+		t.Fatalf("%v are still members", ids)
+	}
+	higher := clock.Timestamp{Wall: int64(2 * time.Hour)}
+	check("after the grantors were replaced", high, higher)
+
+	w.remove(t, w.sites[7])
+	check("after the removal of another member", high, higher)
+
+	applied := clock.Timestamp{Wall: int64(time.Hour / 2)}
+	w.sites[3].lastTimestamp = applied
+	w.remove(t, ahead)
+	check("after the removal of the member that is ahead", applied, high)
 }
 
 // A majority of a region's grantors is cut off just before the region gains another grantor. They
