@@ -132,6 +132,10 @@ const onePercent = million / 100
 
 // checkAgreement checks that the prediction error is within tolerance, which is in millionths.
 func checkAgreement(t *testing.T, nodes, keys int, tolerance int64) {
+	intraRegion := ""
+	if nodes > 1 {
+		intraRegion = ", intra_region: {p50: 0.4ms, p99: 4ms, p999: 15ms}"
+	}
 	f, err := scenario.Parse(fmt.Appendf(nil, `scenario: v1
 name: agreement
 seeds: {from: 1, count: 1}
@@ -141,13 +145,13 @@ topology:
     - {id: use, at: [38.9, -77.5], nodes: %[1]d}
     - {id: euw, at: [53.3, -6.3], nodes: %[1]d}
     - {id: apn, at: [35.7, 139.7], nodes: %[1]d}
-network: {preset: wan/aws-2013, intra_region: {p50: 0.4ms, p99: 4ms, p999: 15ms}, transport: datagram}
+network: {preset: wan/aws-2013, transport: datagram%[3]s}
 workload:
   sessions: 300
   arrival: {model: poisson, rate: 2000/s}
   keys: {count: %[2]d, popularity: uniform}
   mix: {get: 95%%, put: 5%%}
-`, nodes, keys))
+`, nodes, keys, intraRegion))
 	if err != nil {
 		t.Fatal(err)
 	}
