@@ -86,6 +86,9 @@ func confirm(t *testing.T, program string, m *mutant, seed uint64) detection {
 		t.Fatalf("%s\nnone of the %d seeds from %d on violates %s; if seeds have changed their meaning, run this test with -reseed",
 			m.message, maxSeeds, seed, m.violates)
 	}
+	if d.seed != seed {
+		t.Logf("the recorded seed %d misses it, and seed %d finds it; -reseed records that", seed, d.seed)
+	}
 	return *d
 }
 
