@@ -101,7 +101,8 @@ func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool 
 
 // recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
 // recomputes the surviving writes of members that were removed earlier, because a member that is
-// leaving now may be the only one that has some of them.
+// leaving now may be the only one that has some of them, and lowers the bounds on their timestamps
+// and on those of the last recovery.
 func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 	if len(p.removals) == 0 {
 		return
@@ -112,6 +113,11 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 	for _, report := range remaining {
 		resolved = clock.Later(resolved, report.resolved)
 	}
+
+	// A node serves again once it has resolved Recovery.Timestamp, and only then puts it into
+	// bookmarks. By that time all members have passed it, so it no longer falls. Bookmarks of the
+	// old cluster stay below the lower value, because each survivor had closed their timestamps.
+	e.Recovery.Timestamp = clock.Earlier(e.Recovery.Timestamp, maxTimestamp)
 
 	for i := range e.Removed {
 		r := &e.Removed[i]
@@ -159,13 +165,12 @@ func (p *proposal) remainingReports() []memberReport {
 }
 
 // maxTimestamp returns a timestamp above every write that a remaining member had when it reported.
-// p must remove a member, because only then do all remaining members report one.
+// It is zero unless p removes a member, because members report one only for a removal.
 //
-// A write that was stored before the reports, and that no remaining member had, is discarded by the
-// removal. The result is therefore also a bound on the writes that survive from any earlier epoch,
-// and replaces a higher bound of such an epoch. That matters if the member whose timestamp set the
-// earlier bound was far ahead, and is being removed for it: nobody else would reach that bound
-// until the true time did.
+// A write that was stored before the reports survives only if a remaining member had it. The result
+// can therefore replace a higher bound that an earlier epoch recorded for the writes of its time.
+// That matters if the earlier bound came from a member that was far ahead, and that p removes for
+// this reason: nobody else would reach that bound until the true time did.
 func (p *proposal) maxTimestamp() clock.Timestamp {
 	var highest clock.Timestamp
 	for _, report := range p.remainingReports() {
