@@ -269,6 +269,12 @@ func (s *snapshots) ChooseDonor(now clock.Reading) {
 		s.Restart()
 		donor = s.nearestDonor()
 	}
+	if donor != nil && donor.fenced && install.pages.Begun() && s.hasRunningDonor() {
+		// Only the fenced member has the rest, and its writes may be too far ahead to be merged.
+		// Its removal waits for this snapshot, so the snapshot must not wait for those writes.
+		s.Restart()
+		donor = s.nearestDonor()
+	}
 	if donor == nil {
 		install.donor = ""
 		return
@@ -281,9 +287,19 @@ func (s *snapshots) ChooseDonor(now clock.Reading) {
 
 // canDonate reports whether p can send the rest of the snapshot.
 func (s *snapshots) canDonate(p *peer) bool {
-	install := s.current
-	return p.memberIndex >= 0 && !p.needsSnapshot &&
-		p.Holds(install.truncated.Origin, install.truncated.Seq) && p.HoldsAll(install.pages.Vector())
+	return s.canStart(p) && p.HoldsAll(s.current.pages.Vector())
+}
+
+// canStart reports whether p could send the snapshot if it were restarted.
+func (s *snapshots) canStart(p *peer) bool {
+	truncated := s.current.truncated
+	return p.memberIndex >= 0 && !p.needsSnapshot && p.Holds(truncated.Origin, truncated.Seq)
+}
+
+// hasRunningDonor reports whether a peer that is not fenced could send the snapshot if it were
+// restarted.
+func (s *snapshots) hasRunningDonor() bool {
+	return slices.ContainsFunc(s.peers.All(), func(p *peer) bool { return !p.fenced && s.canStart(p) })
 }
 
 // nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A member
