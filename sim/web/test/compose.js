@@ -36,7 +36,8 @@ test("a visitor cuts a region off, reads a stale value, heals, and opens a lesso
 });
 
 test("a stopped container is shown as down, and the page keeps working", async (t) => {
-  const page = await open(t, url, { expected: /status of 50[023]/ });
+  // Docker removes and adds the container's network interface, and Chromium then aborts the requests that are in flight.
+  const page = await open(t, url, { expected: /status of 50[023]|ERR_NETWORK_CHANGED/ });
   await exec("docker", ["compose", "stop", "us-east-1"]);
   await says(page, "us-east-1 is down");
   await write(page, "desk", "It is on 8 of 8 running nodes");
