@@ -101,8 +101,8 @@ func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool 
 
 // recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
 // recomputes the surviving writes of members that were removed earlier, because a member that is
-// leaving now may be the only one that has some of them, and lowers the bounds on their timestamps
-// and on those of the last recovery.
+// leaving now may be the only one that has some of them. It may lower their MaxTimestamp and
+// Recovery.Timestamp; see proposal.maxTimestamp.
 func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 	if len(p.removals) == 0 {
 		return
@@ -114,9 +114,9 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 		resolved = clock.Later(resolved, report.resolved)
 	}
 
-	// A node serves again once it has resolved Recovery.Timestamp, and only then puts it into
-	// bookmarks. By that time all members have passed it, so it no longer falls. Bookmarks of the
-	// old cluster stay below the lower value, because each survivor had closed their timestamps.
+	// Lowering Recovery.Timestamp does not affect bookmarks. A node issues none until it has
+	// resolved that timestamp, and every member that reports later is above it. The bookmarks of
+	// the old cluster are still recognized, because every survivor is above their stable timestamp.
 	e.Recovery.Timestamp = clock.Earlier(e.Recovery.Timestamp, maxTimestamp)
 
 	for i := range e.Removed {
