@@ -20,7 +20,7 @@ type Removed struct {
 	// Resolved is the highest resolved timestamp that any remaining member had at the removal. It
 	// decides the fate of an origin that Ranges does not list. If the origin began at or below
 	// Resolved, it had already been garbage collected, and all of its writes survive. Otherwise all
-	// of its writes are discarded.
+	// of its writes are discarded. A later removal may lower Resolved; see Removed.shrink.
 	Resolved     clock.Timestamp
 	MaxTimestamp clock.Timestamp // above every surviving write
 	Offline      bool            // it was known to grant no more leases; see proposal.isOffline
@@ -121,11 +121,7 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 
 	for i := range e.Removed {
 		r := &e.Removed[i]
-		collected := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool {
-			return !isCollected(remaining, seqRange.Origin)
-		})
-		stillHeld := intersect(r.Ranges, reportedRanges(remaining, r.Node))
-		r.Ranges = Union(append(collected, stillHeld...))
+		r.shrink(remaining, resolved)
 		r.MaxTimestamp = clock.Earlier(r.MaxTimestamp, maxTimestamp)
 	}
 
@@ -149,6 +145,30 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 		i, _ := e.findRemoved(oldest.Node)
 		e.Removed = slices.Delete(e.Removed, i, i+1)
 	}
+}
+
+// shrink discards the surviving writes of r that none of the remaining members has. resolved is the
+// highest resolved timestamp of those members.
+//
+// An origin that loses all its ranges must not pass for a garbage collected one, as it would if
+// r.Resolved came from the member that had the writes. shrink then lowers r.Resolved to resolved.
+// That is below the start of the origin: a member that had resolved the start would have a
+// surviving write, or would have collected the origin. Collected origins stay at or below
+// r.Resolved, because every member had resolved their writes. The exception is that all remaining
+// members have joined since then and have not caught up.
+func (r *Removed) shrink(remaining []memberReport, resolved clock.Timestamp) {
+	collected := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool {
+		return !isCollected(remaining, seqRange.Origin)
+	})
+	stillHeld := intersect(r.Ranges, reportedRanges(remaining, r.Node))
+	kept := Union(append(collected, stillHeld...))
+
+	for _, seqRange := range r.Ranges {
+		if !hasOrigin(kept, seqRange.Origin) {
+			r.Resolved = clock.Earlier(r.Resolved, resolved)
+		}
+	}
+	r.Ranges = kept
 }
 
 func (e *Epoch) countRanges() int {
@@ -198,14 +218,17 @@ func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 // received the first one.
 func isCollected(remaining []memberReport, origin store.Origin) bool {
 	return slices.ContainsFunc(remaining, func(report memberReport) bool {
-		named := slices.ContainsFunc(report.held, func(r SeqRange) bool { return r.Origin == origin })
-		return !named && report.resolved.Compare(origin.Incarnation.Start) >= 0
+		return !hasOrigin(report.held, origin) && report.resolved.Compare(origin.Incarnation.Start) >= 0
 	})
 }
 
-// intersect returns the writes that are in both a and b. recordRemovals uses it so that a discarded
-// write cannot come back: version vectors skip over discarded writes, so members appear to have
-// them.
+// hasOrigin reports whether any of ranges has writes of origin.
+func hasOrigin(ranges []SeqRange, origin store.Origin) bool {
+	return slices.ContainsFunc(ranges, func(r SeqRange) bool { return r.Origin == origin })
+}
+
+// intersect returns the writes that are in both a and b. shrink uses it so that a discarded write
+// cannot come back: version vectors skip over discarded writes, so members appear to have them.
 func intersect(a, b []SeqRange) []SeqRange {
 	var all []SeqRange
 	for _, x := range a {

@@ -147,6 +147,34 @@ func TestUnionShrinksWithItsHolders(t *testing.T) {
 	}
 }
 
+// The only member that has an origin has resolved its start, and is removed next. The origin is
+// then in no range, like one that was garbage collected before, but its writes are discarded.
+func TestOriginOfARemovedHolderIsDiscarded(t *testing.T) {
+	w := grownNet(t, 1, 5)
+	writer, holder := w.sites[4], w.sites[3]
+	collected, lost := originFrom(writer.id, 100), originFrom(writer.id, 101)
+	for _, s := range w.sites {
+		s.resolved = collected.Incarnation.Start
+	}
+	holder.resolved = clock.Timestamp{Wall: 200}
+	holder.held = append(holder.held, ranges(lost, span{0, 2})...)
+
+	e := &w.sites[0].disk.Epoch
+	writer.down = true
+	w.remove(t, writer)
+	if e.IsDiscarded(lost, 1) {
+		t.Fatal("a write is discarded although a member has it")
+	}
+	holder.down = true
+	w.remove(t, holder)
+	if !e.IsDiscarded(lost, 1) {
+		t.Error("a write survives although no member has it")
+	}
+	if e.IsDiscarded(collected, 1) {
+		t.Error("a write of a collected origin is discarded")
+	}
+}
+
 // Nodes that are removed together do not count as holders, because they may never return.
 func TestRemovedTogetherHoldNothingOfEachOther(t *testing.T) {
 	for seed := range uint64(10) {
