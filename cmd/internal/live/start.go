@@ -2,16 +2,14 @@ package live
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -37,31 +35,36 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			return nil, err
 		}
 	}
-	ports, err := freeNodePorts(cfg.Nodes)
+	ports, err := reservePorts(cfg.Nodes)
 	if err != nil {
 		return nil, err
 	}
 
 	// The context also ends when the process of a node exits, because the cluster can then never
 	// become ready.
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	var processes []*process
-	c := &Cluster{name: "scenario", stop: func() error { return stopAll(processes) }}
+	stop := func() error {
+		defer ports.release()
+		return stopAll(processes)
+	}
+	c := &Cluster{name: "scenario", stop: stop}
 	var join []string
-	for _, p := range ports {
+	for _, p := range ports.nodes {
 		join = append(join, p.peer)
 	}
 
 	for i, name := range cfg.NodeIDs() {
-		at := ports[i]
+		at := ports.nodes[i]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
 		args := []string{
 			"node", "--cluster", c.name, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", at.api, "--peer", at.peer, "--admin", at.admin, "--join", strings.Join(join, ","), "--wan", matrix,
 		}
 		args = append(args, commonFlags(cfg)...)
-		p, err := startProcess(filepath.Join(dir, name), cancel, args...)
+		onExit := func() { cancel(fmt.Errorf("%s has exited", name)) }
+		p, err := startProcess(filepath.Join(dir, name), onExit, args...)
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
@@ -69,6 +72,7 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		c.Nodes = append(c.Nodes, Node{Name: name, Region: region, API: "http://" + at.api, Admin: "http://" + at.admin})
 	}
 	if err := c.create(ctx); err != nil {
+		err = cmp.Or(context.Cause(ctx), err)
 		return nil, errors.Join(fmt.Errorf("the nodes did not start: %w; see the logs in %s", err, dir), c.Close())
 	}
 	return c, nil
@@ -124,40 +128,6 @@ func wanMatrix(cfg sim.Config) []byte {
 		}
 	}
 	return b.Bytes()
-}
-
-// nodePorts are the addresses at which one node listens.
-type nodePorts struct{ api, peer, admin string }
-
-func freeNodePorts(nodes int) (all []nodePorts, err error) {
-	const perNode = 3
-	free, err := freePorts(perNode * nodes)
-	for p := range slices.Chunk(free, perNode) {
-		all = append(all, nodePorts{api: p[0], peer: p[1], admin: p[2]})
-	}
-	return all, err
-}
-
-// freePorts returns free ports on the loopback interface. They are below the ephemeral range,
-// because an outgoing connection could otherwise take the port of a node that is down.
-func freePorts(n int) (ports []string, err error) {
-	const (
-		first = 10_000 // the lowest port
-		count = 20_000 // the size of the range
-		tries = 100    // attempts for each port
-	)
-	for range tries * n {
-		var l net.Listener
-		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", first+rand.IntN(count))); err != nil {
-			continue
-		}
-		defer l.Close() // keeps the port from being drawn twice
-		ports = append(ports, l.Addr().String())
-		if len(ports) == n {
-			return ports, nil
-		}
-	}
-	return nil, fmt.Errorf("find %d free ports: %w", n, err)
 }
 
 type process struct {
