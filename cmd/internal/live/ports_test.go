@@ -1,7 +1,9 @@
 package live
 
 import (
+	"errors"
 	"net"
+	"net/netip"
 	"testing"
 )
 
@@ -26,6 +28,19 @@ func TestRunsShareNoPort(t *testing.T) {
 	}
 }
 
+func TestLargestRunStaysInItsBlock(t *testing.T) {
+	block, err := reservePorts(MaxNodes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer block.release()
+	next := block.lock.Addr().(*net.TCPAddr).Port + blockSize
+	last := netip.MustParseAddrPort(block.nodes[MaxNodes-1].admin).Port()
+	if int(last) >= next {
+		t.Errorf("the last port is %d, but the next block begins at %d", last, next)
+	}
+}
+
 func TestBlockInUseIsRefused(t *testing.T) {
 	block, err := reservePorts(1)
 	if err != nil {
@@ -43,6 +58,9 @@ func TestBlockInUseIsRefused(t *testing.T) {
 	}
 	defer other.Close()
 	block.release()
+	if err := block.lock.Close(); !errors.Is(err, net.ErrClosed) {
+		t.Fatalf("closing the lock of a released block returns %v, want %v", err, net.ErrClosed)
+	}
 	if _, err := reserveBlock(first, 1); err == nil {
 		t.Error("a block was reserved although another program has one of its ports")
 	}
