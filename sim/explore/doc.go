@@ -1,5 +1,5 @@
 // Package explore runs many seeds in parallel until some fail, and shrinks each distinct failure.
-// Start at Explore. The runs come from a scenario, or are drawn by Random or Calm.
+// Start at Explore. The runs come from a scenario, or are drawn by Random, Calm or Churn.
 //
 // # From a failing seed to an explanation
 //
