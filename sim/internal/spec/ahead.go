@@ -9,9 +9,10 @@ import (
 type AheadClause uint32
 
 // The clauses of Ahead. A future timestamp is one that comes from a clock that was far ahead. A
-// node is fenced if it no longer serves clients because it stores such a timestamp. Removing a
-// member takes a ballot, in which each remaining member reports which writes of the removed members
-// it has. The cutoff is the set of those writes, which the cluster keeps.
+// node that stores such a timestamp serves no clients until real time has caught up, and is fenced
+// until a minute before that. Removing a fenced member takes a ballot, in which each remaining
+// member reports which writes of the removed members it has. The cutoff is the set of those writes,
+// which the cluster keeps.
 const (
 	// RejectAhead says that a node rejects timestamps that are too far ahead of its own clock.
 	RejectAhead AheadClause = 1 << iota
@@ -19,10 +20,14 @@ const (
 	FenceAhead
 	// QuietAhead says that a fenced node does not send future timestamps to peers.
 	QuietAhead
-	// StayFenced says that a fenced node does not resume merely because real time has caught up.
-	StayFenced
-	// AllGoOn says that if all members are fenced, they resume once real time has caught up.
-	AllGoOn
+	// FenceEnds says that each node lifts its own fence once real time is within a minute of its
+	// timestamps.
+	FenceEnds
+	// RemovalInTime says that a ballot ends within that minute, before the members that it removes
+	// accept writes again.
+	RemovalInTime
+	// WaitTogether says that a member which waits for its own clock removes nobody.
+	WaitTogether
 	// MarkEnds says that a node that was fenced because its own clock was behind resumes when the
 	// clock is corrected.
 	MarkEnds
@@ -30,15 +35,11 @@ const (
 	AllTogether
 	// RemovedVote says that the members that are being removed vote too.
 	RemovedVote
-	// LeaveOne says that at least one member remains.
-	LeaveOne
 	// SameClock says that a ballot requires the clocks of all members to agree.
 	SameClock
 	// FetchValid says that the remaining members first fetch the valid writes of those being
 	// removed.
 	FetchValid
-	// CleanDonor says that a new member's snapshot comes from a member that is not fenced.
-	CleanDonor
 	// RejectAfterReport says that once a member has listed its writes for a removal, it rejects
 	// further writes of the members being removed.
 	RejectAfterReport
@@ -61,7 +62,7 @@ type fenceCause uint8
 
 const (
 	notFenced    fenceCause = iota
-	fencedAhead             // it stores a future timestamp according to a correct clock, or has voted for its own removal
+	fencedAhead             // it stores a future timestamp according to a correct clock
 	fencedBehind            // it was fenced while its clock was behind
 )
 
@@ -118,6 +119,7 @@ type AheadState struct {
 	nodes      [aheadNodes]aheadNode
 	writes     [aheadWrites]aheadWrite
 	count      uint8
+	lastMinute bool // whether real time has come within a minute of the future timestamps
 	hourPassed bool // whether real time has caught up with the future timestamps
 	epochs     [3]aheadEpoch
 	epoch      uint8
@@ -133,6 +135,7 @@ type AheadState struct {
 
 	jumps, lags, ballots uint8 // counted against AheadBounds.Ahead, Behind and Ballots
 	wrongRemoval         bool  // a member without a future timestamp was removed
+	futileRemoval        bool  // a ballot began although all members had to wait anyway
 	clockCorrected       bool
 	lostValid            bool // a write with a correct timestamp was discarded
 }
@@ -234,14 +237,12 @@ func (m Ahead) updateFence(s *AheadState, n uint8) {
 	if node.needsSnapshot {
 		return
 	}
-	corrected := node.fenceCause == fencedBehind && m.has(MarkEnds)
-	caughtUp := s.hourPassed && !m.has(StayFenced)
-	if node.clock == clockRight && (corrected || caughtUp) {
+	if node.clock == clockRight && node.fenceCause == fencedBehind && m.has(MarkEnds) {
 		node.fenceCause = notFenced
 	}
 	switch {
 	case node.isFenced():
-	case node.clock == clockRight && node.hasFuture && !s.hourPassed:
+	case node.clock == clockRight && node.hasFuture && !s.lastMinute:
 		node.fenceCause = fencedAhead
 	case node.clock == clockBehind && (node.hasFuture || node.has != 0):
 		node.fenceCause = fencedBehind
@@ -258,15 +259,30 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 	}
 	for n := range uint8(aheadNodes) {
 		m.clockSteps(s, n, yield)
+		m.liftFence(s, n, yield)
 		m.writeSteps(s, n, yield)
 		m.ballotSteps(s, n, yield)
 	}
-	if s.clocksRight() && !s.hourPassed && s.jumps > 0 {
-		next := *s
-		next.hourPassed = true
-		yield(&next, Step{Text: "an hour passes", External: true})
-	}
+	m.timeSteps(s, yield)
 	m.decide(s, yield)
+}
+
+// timeSteps yields the steps in which real time approaches the future timestamps. Every node lifts
+// its fence within the last minute.
+func (m Ahead) timeSteps(s *AheadState, yield func(*AheadState, Step)) {
+	if !s.clocksRight() || s.hourPassed || s.jumps == 0 {
+		return
+	}
+	next := *s
+	switch {
+	case !s.lastMinute:
+		next.lastMinute = true
+		yield(&next, Step{Text: "59 minutes pass", External: true})
+	case s.running && m.has(RemovalInTime):
+	case s.fencedMembers() == 0 || !m.has(FenceEnds):
+		next.hourPassed = true
+		yield(&next, Step{Text: "the last minute passes", External: true})
+	}
 }
 
 // decide yields the step that ends the ballot with a new epoch, if all remaining members have
@@ -323,7 +339,7 @@ func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	if s.clockCorrected {
 		return
 	}
-	if int(s.jumps) < m.Bounds.Ahead && !s.hourPassed {
+	if int(s.jumps) < m.Bounds.Ahead && !s.lastMinute {
 		next := *s
 		next.jumps++
 		next.nodes[n].clock = clockAhead
@@ -350,7 +366,19 @@ func (s *AheadState) updateShown(n uint8) {
 
 // refusesClients reports whether node n serves neither reads nor writes.
 func (m Ahead) refusesClients(s *AheadState, n uint8) bool {
-	return s.nodes[n].needsSnapshot || (s.nodes[n].isFenced() && m.has(FenceAhead))
+	isAhead := s.nodes[n].isFenced() || contains(s.waiting(), n)
+	return s.nodes[n].needsSnapshot || (isAhead && m.has(FenceAhead))
+}
+
+// waiting returns the set of nodes whose timestamps are ahead of their correct clocks.
+func (s *AheadState) waiting() uint8 {
+	var set uint8
+	for n := range s.nodes {
+		if s.nodes[n].hasFuture && s.nodes[n].clock == clockRight && !s.hourPassed {
+			set |= 1 << n
+		}
+	}
+	return set
 }
 
 // writeSteps yields the steps in which node n accepts a write or receives one from a peer.
@@ -408,7 +436,6 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 	case node.needsSnapshot:
 		m.rejoin(s, n, yield)
 	default:
-		m.resumeAll(s, yield)
 		if contains(s.members, n) && (s.clocksAgree() || !m.has(SameClock)) {
 			m.propose(s, n, yield)
 			m.respond(s, n, yield)
@@ -443,7 +470,7 @@ func (m Ahead) rejoin(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	for p := range uint8(aheadNodes) {
 		peer := &s.nodes[p]
 		isCurrent := contains(s.members, p) && peer.epoch == s.epoch && !peer.needsSnapshot
-		if p == n || !isCurrent || (peer.isFenced() && m.has(CleanDonor)) {
+		if p == n || !isCurrent {
 			continue
 		}
 		next := *s
@@ -468,19 +495,15 @@ func (s *AheadState) fencedMembers() uint8 {
 	return set
 }
 
-// resumeAll yields the step in which a cluster resumes after all of its members are fenced.
-func (m Ahead) resumeAll(s *AheadState, yield func(*AheadState, Step)) {
-	allFenced := s.members != 0 && s.fencedMembers() == s.members
-	if !allFenced || !s.hourPassed || !s.clocksRight() || !m.has(AllGoOn) {
+// liftFence yields the step in which node n finds its lead short enough to wait for. The other
+// nodes may still be fenced, and its removal may be under way.
+func (m Ahead) liftFence(s *AheadState, n uint8, yield func(*AheadState, Step)) {
+	if s.nodes[n].fenceCause != fencedAhead || s.nodes[n].clock != clockRight || !s.lastMinute || !m.has(FenceEnds) {
 		return
 	}
 	next := *s
-	for n := range next.nodes {
-		next.nodes[n].hasFuture = false
-		next.nodes[n].fenceCause = notFenced
-	}
-	next.endBallot()
-	yield(&next, Step{Text: "all members resume"})
+	next.nodes[n].fenceCause = notFenced
+	yield(&next, Step{Text: "{node} lifts its fence", Node: n})
 }
 
 // propose yields the steps in which node n starts a ballot to remove fenced members.
@@ -490,12 +513,15 @@ func (m Ahead) propose(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	}
 	clock := s.nodes[n].clock
 	fenced := s.fencedMembers()
+	if m.has(WaitTogether) && contains(s.waiting(), n) {
+		return
+	}
 	for removing := uint8(1); removing <= fenced; removing++ {
 		switch {
 		case removing&^fenced != 0,
 			m.has(AllTogether) && removing != fenced,
 			!m.has(AllTogether) && bits.OnesCount8(removing) != 1,
-			m.has(LeaveOne) && removing == s.members,
+			contains(removing, n),
 			s.running && s.removing == removing && s.clock == clock: // the same ballot is in progress
 			continue
 		}
@@ -505,6 +531,7 @@ func (m Ahead) propose(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 		next.running = true
 		next.removing = removing
 		next.clock = clock
+		next.futileRemoval = s.members&^s.waiting() == 0
 		yield(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removing})
 	}
 }
@@ -518,9 +545,8 @@ func (m Ahead) respond(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	node := &s.nodes[n]
 	next := *s
 	if contains(s.removing, n) {
-		if m.has(RemovedVote) && node.isFenced() {
+		if m.has(RemovedVote) {
 			next.vote |= 1 << n
-			next.nodes[n].fenceCause = fencedAhead
 			yield(&next, Step{Text: "{node} votes for its removal", Node: n})
 		}
 		return
@@ -562,7 +588,8 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 			return "DiscardedHidden", fmt.Sprintf("%s shows write %d, which was discarded", name(n), node.shows)
 		}
 		for w := node.shows + 1; w <= s.count && node.shows != 0; w++ {
-			if node.has&bit(w) != 0 && s.writes[w-1].clocksRight {
+			// A future write that no removal has discarded wins once its time has come.
+			if node.has&bit(w) != 0 && s.writes[w-1].clocksRight && !s.hourPassed {
 				return "LastWriterWins", fmt.Sprintf("%s shows write %d although it received write %d, "+
 					"which was made later while all clocks were correct", name(n), node.shows, w)
 			}
@@ -575,7 +602,7 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	if s.members == 0 {
 		return "MemberLeft", "no member is left"
 	}
-	if !s.hourPassed && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
+	if !s.lastMinute && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
 		return "NoWait", "a cutoff includes a write that nodes with correct clocks reject until the hour has passed"
 	}
 	oneAlwaysRight := int(s.jumps) < aheadNodes && s.lags == 0
@@ -584,6 +611,9 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	}
 	if s.lostValid {
 		return "ValidKept", "a write with a correct timestamp was discarded although a member held it"
+	}
+	if s.futileRemoval {
+		return "TogetherStay", "a member is to be removed although the timestamps of all members are ahead"
 	}
 	if s.wrongRemoval {
 		return "UnmarkedStay", "a member without a future timestamp was removed"
