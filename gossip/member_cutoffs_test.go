@@ -188,7 +188,7 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	}
 }
 
-// A member cannot report while it takes a snapshot, because its set of writes keeps growing.
+// A member cannot report while it takes a required snapshot, which may still delete writes.
 func TestNoReportDuringASnapshot(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
@@ -202,9 +202,8 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	}
 }
 
-// A snapshot that begins after a report waits for the removal, so the next ballot must not wait for
-// the snapshot.
-func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
+// A snapshot that only replaces trimmed rows can wait for a ballot, so no ballot may wait for it.
+func TestReportDuringAnOptionalSnapshot(t *testing.T) {
 	for _, reportedBefore := range []bool{false, true} {
 		n := newCluster(t, "a1", "a2", "a3")
 		a, b, gone := n.sites[0], n.sites[1], n.sites[2]
@@ -216,8 +215,8 @@ func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 		n.write(a, "trimmed", 10)
 		n.deliver(a.peer.ID, b.peer.ID, logBatch(n.write(a, "above the gap", 10)))
 		n.deliver(a.peer.ID, b.peer.ID, &gossip.LogTruncated{Vector: a.replica.vector.Clone()})
-		if _, ok := n.requestReport(b, gone); ok != reportedBefore {
-			t.Errorf("reported before the snapshot: %t, and during it: %t; want the same answer", reportedBefore, ok)
+		if _, ok := n.requestReport(b, gone); !ok {
+			t.Errorf("no report during the snapshot; reported before it: %t", reportedBefore)
 		}
 	}
 }

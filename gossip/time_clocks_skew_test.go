@@ -43,11 +43,11 @@ func TestClockSkew(t *testing.T) {
 				n.run(tt.quiet)
 			}
 			now := n.now
-			if got := n.sites[0].ClockSkew(now, 0); got != 0 {
+			if got := n.sites[0].ClockSkew(now); got != 0 {
 				t.Errorf("ClockSkew of a correct clock = %v, want 0", got)
 			}
 			now.Wall += int64(tt.by)
-			if got := n.sites[0].ClockSkew(now, 0); got < tt.want-50*time.Millisecond || got > tt.want+drift {
+			if got := n.sites[0].ClockSkew(now); got < tt.want-50*time.Millisecond || got > tt.want+drift {
 				t.Errorf("ClockSkew = %v, want %v", got, tt.want)
 			}
 		})
@@ -90,7 +90,7 @@ func TestLateReadingsDoNotCount(t *testing.T) {
 		return 0
 	}
 	n.run(4 * time.Second)
-	if got := n.sites[0].ClockSkew(n.now, 0); got != 0 {
+	if got := n.sites[0].ClockSkew(n.now); got != 0 {
 		t.Errorf("ClockSkew with readings 3 s late = %v, want 0", got)
 	}
 }
@@ -143,7 +143,7 @@ func TestClockThatIsAheadIsFoundAfterARestart(t *testing.T) {
 		}
 		n.restart(s)
 		n.run(time.Second)
-		if got := s.ClockSkew(n.now, 0); got > -ahead+2*time.Second {
+		if got := s.ClockSkew(n.now); got > -ahead+2*time.Second {
 			t.Errorf("in the cluster %v, ClockSkew = %v, want %v less the usual delay", sites, got, -ahead)
 		}
 	}

@@ -155,3 +155,54 @@ func TestLostMemberIsRemovedTogetherWithFencedOne(t *testing.T) {
 		}
 	}
 }
+
+// A member is fenced and needs a snapshot, so it neither receives nor sends writes. The others
+// remove it without waiting for its writes.
+func TestFencedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	fenced := n.site("a3")
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) || losePages(from, to, m) }
+	n.write(fenced, "unshared", 10)
+	n.deliver("a1", "a3", stableAboveResolved(fenced))
+	fenced.SetFenced(true)
+	n.run(30 * time.Second)
+	if _, removed := n.site("a1").Membership().Epoch().WasRemoved("a3"); !removed {
+		t.Error("the fenced member was not removed")
+	}
+}
+
+// Members tell only their neighbors that they are fenced.
+func TestAllFencedIsKnownBeyondNeighbors(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3", "b1", "b2", "b3")
+	n.run(30 * time.Second)
+	for _, s := range n.sites {
+		s.SetFenced(true)
+	}
+	n.run(time.Second)
+	for _, s := range n.sites {
+		if !s.MajorityFenced() {
+			t.Errorf("%s does not know that all members are fenced", s.peer.ID)
+		}
+	}
+}
+
+// The only grantor of a region asks to leave, and is fenced. It cannot consent to its removal any
+// more, so it has to count as fenced.
+func TestFencedGrantorLeaves(t *testing.T) {
+	n := newCluster(t, "a1", "b1", "c1")
+	grantor := n.site("c1")
+	grantor.SetFenced(true)
+	n.join("c2")
+	n.until("c2 is admitted", func() bool { return len(grantor.Membership().Epoch().Members) == 4 })
+	n.disconnect("b1") // which postpones the removal until the request is no longer held back
+	grantor.Membership().Leave(n.now.Mono)
+	n.run(20 * time.Second)
+	for _, s := range n.sites {
+		n.connect(s)
+	}
+	before := grantor.Membership().Epoch().Number
+	n.run(30 * time.Second)
+	if r, removed := n.site("a1").Membership().Epoch().WasRemoved("c1"); r.Epoch != before+1 {
+		t.Errorf("removed = %v in epoch %d, want a removal in epoch %d", removed, r.Epoch, before+1)
+	}
+}

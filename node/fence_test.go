@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -132,8 +133,8 @@ func (c *clockedNode) run(d time.Duration) {
 	}
 }
 
-// A node is fenced if its timestamps are far ahead of a correct clock. It stays fenced after the
-// clock has caught up, even across restarts, because the other members are going to remove it.
+// A node is fenced while its timestamps are more than a minute ahead of a correct clock, also after
+// a restart. It then waits for that minute.
 func TestNodeWithTimestampsAheadIsFenced(t *testing.T) {
 	c := newClockedNode(t)
 	c.peerUp = true
@@ -147,15 +148,41 @@ func TestNodeWithTimestampsAheadIsFenced(t *testing.T) {
 		t.Fatalf("got %d ClockAhead events, want 1", c.reports)
 	}
 
-	c.now.Wall = 3700 * nanosPerSecond // the clock has caught up
-	for _, when := range []string{"after a restart", "after a second restart"} {
+	c.now.Wall = 3530 * nanosPerSecond
+	c.start()
+	c.run(5 * time.Second)
+	if !c.fenced || c.reports != 1 {
+		t.Errorf("65 s ahead after a restart: fenced = %t after %d ClockAhead events, want true after 1", c.fenced, c.reports)
+	}
+	c.run(10 * time.Second)
+	if err := c.Ready(c.now); c.fenced || !errors.Is(err, node.ErrClockSetBack) {
+		t.Errorf("55 s ahead: fenced = %t and Ready = %v, want false and ErrClockSetBack", c.fenced, err)
+	}
+	c.run(time.Minute)
+	if err := c.Ready(c.now); err != nil {
+		t.Errorf("after its clock has caught up, Ready = %v, want nil", err)
+	}
+}
+
+func TestNodeWaitsForAMinuteAtMost(t *testing.T) {
+	for _, tt := range []struct {
+		setBack time.Duration
+		fenced  bool
+		says    string
+	}{
+		{setBack: 5 * time.Second, says: "writes wait 3s more"},
+		{setBack: 62 * time.Second, says: "writes wait 1m0s more"},
+		{setBack: 62*time.Second + time.Millisecond, fenced: true, says: "is fenced"},
+	} {
+		c := newClockedNode(t)
+		c.peerUp = true
 		c.start()
-		c.run(40 * time.Second)
-		if !c.fenced {
-			t.Errorf("%s, the node no longer tells b that it is fenced", when)
-		}
-		if err := c.Ready(c.now); !errors.Is(err, node.ErrNotReady) {
-			t.Errorf("%s, Ready = %v, want ErrNotReady", when, err)
+		c.run(10 * time.Second)
+		write(t, c.Node, c.now, put("k", "w"))
+		c.now.Wall -= int64(tt.setBack)
+		c.run(time.Second) // peers accept timestamps that are another second ahead
+		if err := c.Ready(c.now); c.fenced != tt.fenced || err == nil || !strings.Contains(err.Error(), tt.says) {
+			t.Errorf("set back by %v: fenced = %t and Ready = %v, want %t and %q", tt.setBack, c.fenced, err, tt.fenced, tt.says)
 		}
 	}
 }

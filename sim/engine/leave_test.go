@@ -80,7 +80,11 @@ func TestForgottenNodeLeaves(t *testing.T) {
 // The last two members leave together. A request to leave must not make the other member start a
 // ballot that overtakes the ballot of the sender.
 func TestLastTwoMembersLeave(t *testing.T) {
-	runSeed(t, sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second}, func(w *World) bool {
+	faults := []sim.Fault{
+		{ID: 1, Spec: fault.MemberLeave{}, At: time.Second, For: 19 * time.Second, On: []int{2}},
+		{ID: 2, Spec: fault.MemberLeave{}, At: 12 * time.Second, For: 8 * time.Second, On: []int{0, 1}},
+	}
+	runSeed(t, sim.Config{Seed: 1, Nodes: 3, Start: sim.StartAsMembers, For: 20 * time.Second, Faults: faults}, func(w *World) bool {
 		return len(w.fleet.latest.epoch.Members) == 2 && drainingMembers(w) == 2
 	})
 }

@@ -83,7 +83,7 @@ func (tr trial) run(t *rapid.T, check func(now, skew time.Duration)) {
 		inFlight = slices.Insert(inFlight, i, a)
 	}
 
-	table := clockcheck.NewTable(unknownRTT)
+	table := clockcheck.NewTable(&peerList{"a", "b"}, tolerated, unknownRTT)
 	for round := time.Duration(0); round < tr.end; round += tr.interval {
 		for _, peer := range []store.NodeID{"a", "b"} {
 			send(arrival{at: round + delay(tr.back), peer: peer, wall: at(round).Wall})
@@ -92,14 +92,19 @@ func (tr trial) run(t *rapid.T, check func(now, skew time.Duration)) {
 			a := inFlight[0]
 			inFlight = inFlight[1:]
 			now := tr.clock(a.at)
-			check(a.at, table.Skew(now, tolerated))
+			check(a.at, table.Skew(now))
+			var asked []store.NodeID
 			if a.isResponse {
 				table.AddProbe(now, a.peer, a.sent, a.wall)
-			} else if needsProbe := table.Add(now, a.peer, a.wall); needsProbe && a.at < tr.cutAt {
-				answered := a.at + delay(tr.there)
-				send(arrival{at: answered + delay(tr.back), peer: a.peer, wall: at(answered).Wall, isResponse: true, sent: now.Mono})
+			} else if needsProbe := table.Add(now, a.peer, a.wall); needsProbe {
+				asked = append(asked, a.peer)
 			}
-			check(a.at, table.Skew(now, tolerated))
+			for _, peer := range append(asked, table.Poll(now)...) {
+				if answered := a.at + delay(tr.there); a.at < tr.cutAt {
+					send(arrival{at: answered + delay(tr.back), peer: peer, wall: at(answered).Wall, isResponse: true, sent: now.Mono})
+				}
+			}
+			check(a.at, table.Skew(now))
 		}
 	}
 }

@@ -60,3 +60,37 @@ func TestAllClocksJump(t *testing.T) {
 	must(t, "cluster", "restore", file, "--admin", fresh.URL())
 	must(t, "kv", "key", "get", "during", "-n", "load", "--api", fresh.Endpoints().Regions[0].Nodes[0].API)
 }
+
+// The clock that all nodes share is set back by less than a minute.
+func TestNodesThatWaitForTheirClocksServeReads(t *testing.T) {
+	testenv.LongOnly(t, "starts processes, and waits for them to compare their clocks")
+	t.Parallel()
+	nodes := newProcesses(t, "a-1", "b-1", "c-1")
+	for _, proc := range nodes {
+		proc.flags = append(proc.flags, "--chaos")
+	}
+	initProcesses(t, nodes...)
+	acceptsWrites := func() bool { return nodes[0].tryKV(t, "put", "before", "v", "--write", "all").code == exitOK }
+	if !harness.AwaitTrue(acceptsWrites) {
+		t.Fatal("the cluster accepts no write")
+	}
+	for _, proc := range nodes {
+		must(t, "chaos", "clock.step", proc.Name, "--by=-58s", "--for", "1h", "--admin", adminsOf(nodes...))
+	}
+
+	for _, proc := range nodes {
+		proc.awaitStatus(t, "how long writes wait", func(s client.Status) bool {
+			return strings.Contains(s.NotReady, "its clock was set back, so writes wait") && s.Consistency == "stale"
+		})
+		for probe, want := range map[string]int{"/readyz": http.StatusOK, "/readyz?write": http.StatusServiceUnavailable} {
+			if got, body := harness.Get(t, proc.Monitor+probe); got != want {
+				t.Errorf("%s of %s has the status %d, want %d: %s", probe, proc.Name, got, want, body)
+			}
+		}
+		proc.awaitGet(t, "before")
+	}
+	must(t, "chaos", "heal", "--admin", adminsOf(nodes...))
+	if !harness.AwaitTrue(acceptsWrites) {
+		t.Error("the cluster accepts no write after the correction")
+	}
+}

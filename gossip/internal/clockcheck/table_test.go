@@ -18,7 +18,7 @@ func at(mono time.Duration) clock.Reading {
 
 // tableOf returns a table in which the clocks of the peers are ahead by the given amounts.
 func tableOf(now clock.Reading, ahead ...time.Duration) *clockcheck.Table {
-	t := clockcheck.NewTable(unknownRTT)
+	t := clockcheck.NewTable(&peerList{"a", "b"}, 0, unknownRTT)
 	for i, d := range ahead {
 		id := store.NodeID('a' + rune(i))
 		if needsProbe := t.Add(now, id, now.Wall+int64(d)); needsProbe {
@@ -45,7 +45,7 @@ func TestSkewIsThatOfTheMedian(t *testing.T) {
 	}
 	for _, tt := range tests {
 		now := at(time.Hour)
-		if got := tableOf(now, tt.ahead...).Skew(now, 0); got != tt.want {
+		if got := tableOf(now, tt.ahead...).Skew(now); got != tt.want {
 			t.Errorf("%s: Skew = %v, want %v", tt.name, got, tt.want)
 		}
 	}
@@ -55,19 +55,19 @@ func TestSkewIsThatOfTheMedian(t *testing.T) {
 func TestAgreementEndsInTime(t *testing.T) {
 	now := at(time.Hour)
 	table := tableOf(now, 0, 0)
-	if got := table.Skew(now, time.Second); got != 0 {
+	if got := table.Skew(now); got != 0 {
 		t.Fatalf("Skew of equal clocks = %v, want 0", got)
 	}
 	setBack := now
 	setBack.Wall -= int64(time.Minute)
-	if got := table.Skew(setBack, time.Second); got != time.Minute {
+	if got := table.Skew(setBack); got != time.Minute {
 		t.Errorf("Skew after this machine's clock was set back = %v, want 1m", got)
 	}
 	for range 2 {
 		table.Add(now, "a", now.Wall+int64(time.Minute))
 		table.Add(now, "b", now.Wall+int64(time.Minute))
 	}
-	if got := table.Skew(now, time.Second); got != time.Minute {
+	if got := table.Skew(now); got != time.Minute {
 		t.Errorf("Skew after the peers' clocks were set forward = %v, want 1m", got)
 	}
 }
@@ -76,7 +76,7 @@ func TestReadingsExpire(t *testing.T) {
 	now := at(time.Hour)
 	table := tableOf(now, time.Minute, time.Minute)
 	for _, tt := range []struct{ after, want time.Duration }{{20 * time.Second, time.Minute}, {21 * time.Second, 0}} {
-		if got := table.Skew(at(time.Hour+tt.after), 0); got != tt.want {
+		if got := table.Skew(at(time.Hour + tt.after)); got != tt.want {
 			t.Errorf("Skew %v after the last reading = %v, want %v", tt.after, got, tt.want)
 		}
 	}
@@ -86,7 +86,7 @@ func TestRemovedPeerDoesNotCount(t *testing.T) {
 	now := at(time.Hour)
 	table := tableOf(now, time.Minute, time.Minute)
 	table.Remove("a")
-	if got := table.Skew(now, 0); got != 0 {
+	if got := table.Skew(now); got != 0 {
 		t.Errorf("Skew without one of two peers = %v, want 0", got)
 	}
 	if got := table.Len(); got != 1 {
@@ -97,15 +97,9 @@ func TestRemovedPeerDoesNotCount(t *testing.T) {
 	}
 }
 
-// Once a clock has been corrected, RecentOffset does not report it as ahead for another window.
-func TestRecentOffsetForgetsTheLastWindow(t *testing.T) {
-	table := tableOf(at(time.Hour), time.Minute)
-	now := at(time.Hour + 10*time.Second)
-	table.Add(now, "a", now.Wall)
-	if got, known := table.RecentOffset(now, "a"); got != 0 || !known {
-		t.Errorf("RecentOffset = %v, %v, want 0, true", got, known)
-	}
-	if _, known := table.RecentOffset(now, "b"); known {
+func TestPeerWithoutReadingHasNoOffset(t *testing.T) {
+	now := at(time.Hour)
+	if _, known := tableOf(now, time.Minute).Offset(now, "b"); known {
 		t.Error("the clock of a peer without readings is known")
 	}
 }
@@ -152,8 +146,8 @@ func TestCorrectionIsNoticedAtAnyTime(t *testing.T) {
 		table := tableOf(at(time.Hour), time.Hour)
 		now := at(time.Hour + after)
 		table.Add(now, "a", now.Wall)
-		if offset, known := table.RecentOffset(now, "a"); offset != 0 || !known {
-			t.Errorf("RecentOffset of a clock that was corrected after %v = %v, %v, want 0, true", after, offset, known)
+		if offset, known := table.Offset(now, "a"); offset != 0 || !known {
+			t.Errorf("Offset of a clock that was corrected after %v = %v, %v, want 0, true", after, offset, known)
 		}
 	}
 }
@@ -168,7 +162,7 @@ func TestLateReadingsCauseNoSkew(t *testing.T) {
 		table.Add(now, "a", wall)
 		table.Add(now, "b", wall)
 	}
-	if got := table.Skew(now, 0); got != 0 {
+	if got := table.Skew(now); got != 0 {
 		t.Errorf("Skew = %v, want 0", got)
 	}
 }
@@ -180,7 +174,7 @@ func TestUpperBoundEndsWhenAStatusExceedsIt(t *testing.T) {
 	now := at(time.Hour + 3*time.Second)
 	table.Add(now, "a", now.Wall-int64(2*time.Second))
 	table.Add(now, "b", now.Wall-int64(2*time.Second))
-	if got := table.Skew(now, 0); got != 0 {
+	if got := table.Skew(now); got != 0 {
 		t.Errorf("Skew = %v, want 0", got)
 	}
 }
@@ -192,7 +186,7 @@ func TestUpperBoundOutlastsASilence(t *testing.T) {
 	now := clock.Reading{Mono: correct.Mono, Wall: correct.Wall + int64(time.Hour)}
 	table.Add(now, "a", correct.Wall)
 	table.Add(now, "b", correct.Wall)
-	if got := table.Skew(now, 0); got > -59*time.Minute {
+	if got := table.Skew(now); got > -59*time.Minute {
 		t.Errorf("Skew of a clock that is an hour ahead = %v", got)
 	}
 }
@@ -203,10 +197,10 @@ func TestProbeAllowsForItsRoundTripOnly(t *testing.T) {
 	sent := at(time.Hour)
 	now := at(time.Hour + 4*time.Second)
 	for _, behind := range []time.Duration{0, time.Millisecond, time.Minute} {
-		table := clockcheck.NewTable(unknownRTT)
+		table := clockcheck.NewTable(&peerList{"a", "b"}, 0, unknownRTT)
 		table.AddProbe(now, "a", sent.Mono, sent.Wall-int64(behind))
 		table.AddProbe(now, "b", sent.Mono, sent.Wall-int64(behind))
-		if got := table.Skew(now, 0); got != -behind {
+		if got := table.Skew(now); got != -behind {
 			t.Errorf("Skew = %v, want %v", got, -behind)
 		}
 	}
