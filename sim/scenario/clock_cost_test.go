@@ -1,0 +1,470 @@
+package scenario_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/nodetest/testenv"
+	"hearsay/sim"
+	"hearsay/sim/consistency"
+	"hearsay/sim/scenario"
+	"hearsay/store"
+)
+
+// This file tests the table "What a wrong clock costs" of docs/guarantees.md. It derives what each
+// client may see from the faults alone, and never asks a node what it thinks of its clock.
+
+// The figures of that table.
+const (
+	harmlessError = 100 * time.Millisecond
+	noticedError  = 2 * time.Second // a larger error is always outvoted by a correct majority
+	leaseRenewal  = 500 * time.Millisecond
+	fewSeconds    = 5 * time.Second
+	longestWait   = time.Minute
+	rejoinTime    = 20 * time.Second
+)
+
+// The course of each run. By clocksWrongAt, the nodes have forgotten the clocks that they exchanged
+// when they connected, and know only those of their neighbors.
+const (
+	clockWarmup   = 17 * time.Second
+	clocksWrongAt = 8 * time.Second
+	clocksRightAt = 32 * time.Second
+	day           = 24 * time.Hour
+	endless       = 1000 * time.Hour
+)
+
+// A clockGroup is a cluster, and the nodes in it whose clocks go wrong.
+type clockGroup struct {
+	name  string
+	sizes [3]int   // of us-east, eu-west and sa-east
+	wrong []string // nodes or regions
+}
+
+var clockRegions = []string{"us-east", "eu-west", "sa-east"}
+
+var clockGroups = []clockGroup{
+	{"one of three", [3]int{1, 1, 1}, []string{"us-east"}},
+	{"two of three", [3]int{1, 1, 1}, []string{"eu-west", "sa-east"}},
+	{"one of five", [3]int{2, 2, 1}, []string{"us-east-1"}},
+	{"a region of two", [3]int{2, 2, 1}, []string{"us-east"}},
+	{"three of five", [3]int{2, 2, 1}, []string{"us-east", "sa-east"}},
+	{"all", [3]int{2, 2, 1}, clockRegions},
+	{"a region of three", [3]int{3, 3, 3}, []string{"us-east"}},
+	{"two neighbors", [3]int{3, 3, 3}, []string{"us-east-1", "us-east-2"}},
+}
+
+// A secondFault is the outage that accompanies the wrong clocks, if any.
+type secondFault struct {
+	name, do, on string
+	from, until  time.Duration
+}
+
+var outages = []secondFault{
+	{name: "alone"},
+	{"in a partition that heals first", "net.isolate", "us-east", time.Second, 20 * time.Second},
+	{"in a long partition", "net.isolate", "us-east", time.Second, 48 * time.Second},
+	{"before a partition", "net.isolate", "us-east", 16 * time.Second, 48 * time.Second},
+	{"before a restart", "proc.crash", "us-east-1", 16 * time.Second, 19 * time.Second},
+	{"as a peer restarts", "proc.crash", "eu-west-1", clocksWrongAt + 50*time.Millisecond, 24 * time.Second},
+	{"beside a dead member", "proc.crash", "eu-west-1", time.Second, endless},
+}
+
+// A clockCase is one run: some clocks are off by an error from clocksWrongAt until clocksRightAt.
+type clockCase struct {
+	group  clockGroup
+	err    time.Duration
+	drifts bool // the error builds up gradually
+	outage secondFault
+}
+
+func clockCases() (all []clockCase) {
+	const ms = time.Millisecond
+	for _, group := range clockGroups {
+		sizes := []time.Duration{harmlessError, 400 * ms, 1500 * ms, 2500 * ms, 12 * time.Second, time.Minute, 70 * time.Second, day}
+		if group.sizes[0] == 3 {
+			sizes = []time.Duration{400 * ms, 12 * time.Second, day} // nine nodes are slow to simulate
+		}
+		for _, o := range outages {
+			for _, sign := range []time.Duration{1, -1} {
+				for _, size := range sizes {
+					all = append(all, clockCase{group: group, err: sign * size, outage: o})
+				}
+				all = append(all, clockCase{group: group, err: sign * 2400 * ms, drifts: true, outage: o})
+			}
+		}
+	}
+	return all
+}
+
+func TestCostOfWrongClocks(t *testing.T) {
+	testenv.LongOnly(t, "simulates about 900 scenarios")
+	for _, c := range clockCases() {
+		t.Run(c.String(), c.test)
+	}
+}
+
+// Each of these cases depends on another rule.
+func TestCostOfSomeWrongClocks(t *testing.T) {
+	all := clockCases()
+	for _, name := range []string{
+		"all step -400ms alone",
+		"all step 24h0m0s alone",
+		"all step -1m10s beside a dead member",
+		"one of five step 1.5s alone",
+		"one of three step 24h0m0s as a peer restarts",
+		"one of three step 1m0s in a partition that heals first",
+		"one of three step 24h0m0s in a partition that heals first",
+		"two of three step -12s before a partition",
+		"a region of two step 24h0m0s before a partition",
+		"a region of two step 24h0m0s before a restart",
+		"a region of three step 24h0m0s alone",
+		"two neighbors step 12s alone",
+	} {
+		i := slices.IndexFunc(all, func(c clockCase) bool { return c.String() == name })
+		if i < 0 {
+			t.Fatalf("there is no case %q", name)
+		}
+		t.Run(name, all[i].test)
+	}
+}
+
+func (c clockCase) String() string {
+	how := "step"
+	if c.drifts {
+		how = "drift"
+	}
+	return fmt.Sprintf("%s %s %v %s", c.group.name, how, c.err, c.outage.name)
+}
+
+func (c clockCase) nodes() (names []string) {
+	for i, region := range clockRegions {
+		for n := range c.group.sizes[i] {
+			names = append(names, fmt.Sprintf("%s-%d", region, n+1))
+		}
+	}
+	return names
+}
+
+// end returns a time by which all is well again, unless that takes a day.
+func (c clockCase) end() time.Duration {
+	end := clocksRightAt + fewSeconds
+	if c.outage.until != endless {
+		end = max(end, c.outage.until+fewSeconds)
+	}
+	for _, n := range c.nodes() {
+		if normal := c.normalAt(n); normal < time.Hour {
+			end = max(end, normal)
+		}
+	}
+	return end + 2*fewSeconds
+}
+
+// scenario has one client at each node, which hardly ever uses a key twice.
+func (c clockCase) scenario() string {
+	var regions, faults []string
+	for i, region := range clockRegions {
+		regions = append(regions, fmt.Sprintf("{id: %s, nodes: %d}", region, c.group.sizes[i]))
+	}
+	const span = clocksRightAt - clocksWrongAt
+	do := fmt.Sprintf("clock.step, by: %v", c.err)
+	if c.drifts {
+		do = fmt.Sprintf("clock.drift, ppm: %d", c.err*1e6/span)
+	}
+	const line = "{at: %v, for: %v, on: %s, do: %s}"
+	for _, on := range c.group.wrong {
+		faults = append(faults, fmt.Sprintf(line, clocksWrongAt, span, on, do))
+	}
+	if o := c.outage; o.do != "" {
+		faults = append(faults, fmt.Sprintf(line, o.from, min(o.until, c.end())-o.from, o.on, o.do))
+	}
+	return fmt.Sprintf(`scenario: v1
+name: wrong-clocks
+time: {warmup: %v, run: %v, formed: true}
+topology: {regions: [%s]}
+workload: {sessions: %d, place: by-node, arrival: {model: closed, think: 400ms}, keys: {count: 1000000}, mix: {get: 40%%, put: 60%%}}
+faults: [%s]
+assert: [{always: contract}]`, clockWarmup, c.end(), strings.Join(regions, ", "), len(c.nodes()), strings.Join(faults, ", "))
+}
+
+func (c clockCase) isWrong(n string) bool {
+	return c.err.Abs() > harmlessError && slices.ContainsFunc(c.group.wrong, func(on string) bool { return strings.HasPrefix(n, on) })
+}
+
+func (c clockCase) allWrong() bool { return slices.Equal(c.group.wrong, clockRegions) }
+
+// separates reports whether the outage keeps a from b. A node that is down is kept from itself.
+func (o secondFault) separates(a, b string) bool {
+	hitsA, hitsB := strings.HasPrefix(a, o.on), strings.HasPrefix(b, o.on)
+	if o.do == "proc.crash" {
+		return hitsA || hitsB
+	}
+	return hitsA != hitsB
+}
+
+// affects reports whether a request that begins at the given time can meet the outage, or the
+// seconds in which the nodes connect again.
+func (o secondFault) affects(at time.Duration) bool {
+	return o.do != "" && o.from-2*time.Second <= at && at < o.until+fewSeconds
+}
+
+// margin returns the correct clocks minus the wrong ones that n reaches, including its own.
+func (c clockCase) margin(n string, at time.Duration) (votes int) {
+	for _, other := range c.nodes() {
+		switch {
+		case other != n && c.outage.from <= at && at < c.outage.until && c.outage.separates(n, other):
+		case c.isWrong(other):
+			votes--
+		default:
+			votes++
+		}
+	}
+	return votes
+}
+
+// isMisled reports whether the clock of n is ahead, and is not outvoted from the beginning.
+func (c clockCase) isMisled(n string) bool {
+	// A node that restarts believes the first two peers that agree with it.
+	believesRegion := c.outage.separates(n, n) && c.isWrong("us-east-3") && c.group.sizes[0] == 3
+	unnoticed := c.err <= noticedError || c.drifts || c.margin(n, clocksWrongAt) <= 0 || c.margin(n, 0) <= 0 || believesRegion
+	return c.err > 0 && c.isWrong(n) && unnoticed
+}
+
+// isRemovable reports whether n may be removed. A member that was down all the time has no
+// timestamps from the future, so it removes the others even if all clocks were wrong.
+func (c clockCase) isRemovable(n string) bool {
+	return c.isMisled(n) && c.err > longestWait && (!c.allWrong() || c.outage.until == endless)
+}
+
+// normalAt returns the time from which no clock may cost n anything.
+func (c clockCase) normalAt(n string) time.Duration {
+	if !c.isMisled(n) {
+		return clocksRightAt + fewSeconds
+	}
+	caughtUp := clocksRightAt + c.err + fewSeconds
+	rejoined := max(clocksRightAt, c.outage.until) + rejoinTime
+	if c.isRemovable(n) && caughtUp > rejoined+longestWait {
+		return rejoined
+	}
+	return caughtUp
+}
+
+// mayRefuse reports whether a clock entitles n to refuse a write that begins at the given time.
+func (c clockCase) mayRefuse(n string, at time.Duration) bool {
+	const inFlight = 100 * time.Millisecond
+	within := func(from, span time.Duration) bool { return from-inFlight <= at && at < from+span }
+	switch {
+	case c.err.Abs() <= harmlessError, at < clocksWrongAt-inFlight, at >= c.normalAt(n):
+		return false
+	case !c.allWrong():
+		return c.isWrong(n) || c.margin(n, clocksWrongAt) < 0 || c.margin(n, at) < 0 || c.margin(n, at-fewSeconds) < 0
+	case c.err > 0:
+		return within(clocksWrongAt, time.Second) || within(clocksRightAt, c.err+fewSeconds)
+	default:
+		return within(clocksWrongAt, -c.err+fewSeconds) || within(clocksRightAt, time.Second)
+	}
+}
+
+// mustRefuse reports whether a majority has proof against the clock of n at the given time.
+func (c clockCase) mustRefuse(n string, at time.Duration) bool {
+	isOff := c.isWrong(n) && !c.drifts && c.err.Abs() > noticedError
+	isProved := !c.isMisled(n) // the verdict outlasts an outage
+	if c.err < 0 {
+		isProved = c.margin(n, at) > 0 && !c.outage.affects(at)
+	}
+	return isOff && isProved && clocksWrongAt+time.Second < at && at < clocksRightAt-time.Second
+}
+
+// mayLackRegion reports whether n may fail to confirm a request with its region.
+func (c clockCase) mayLackRegion(n string, at time.Duration) bool {
+	region := n[:strings.LastIndex(n, "-")]
+	for _, step := range []time.Duration{clocksWrongAt, clocksRightAt} {
+		if step <= at && at < step+leaseRenewal {
+			return true // a step looks like a suspension, which ends a lease
+		}
+	}
+	inOutage := c.outage.affects(at) || c.outage.affects(at-fewSeconds)
+	return slices.ContainsFunc(c.nodes(), func(other string) bool {
+		isTroubled := c.mayRefuse(other, at) || c.mayRefuse(other, at-fewSeconds)
+		if !strings.HasPrefix(other, region) {
+			// A region of two has its third grantor elsewhere.
+			return isTroubled && inOutage && c.group.sizes[slices.Index(clockRegions, region)] == 2
+		}
+		// A node that was fenced grants no leases until it reaches a majority.
+		wasFenced := c.isWrong(other) && c.err.Abs() > longestWait && c.outage.do == "net.isolate"
+		return isTroubled || (inOutage && (wasFenced || c.outage.separates(n, other)))
+	})
+}
+
+// arrivesBy returns when a write that from accepted at the given time must have reached to.
+func (c clockCase) arrivesBy(from, to string, at time.Duration) time.Duration {
+	due := at + fewSeconds
+	if c.outage.affects(at) {
+		due += fewSeconds
+	}
+	if c.isWrong(from) || c.isWrong(to) {
+		normal := max(c.normalAt(from), c.normalAt(to))
+		due = max(due, min(due+c.err.Abs(), normal))
+	}
+	if c.outage.separates(from, to) && due > c.outage.from {
+		due = max(due, c.outage.until+2*fewSeconds)
+		if c.isRemovable(to) || (c.isWrong(to) && c.err < -longestWait) { // a fenced node applies no writes
+			due = max(due, c.normalAt(to))
+		}
+	}
+	return due
+}
+
+func (c clockCase) test(t *testing.T) {
+	t.Parallel()
+	r := run(t, c.scenario())
+	waitsADay := c.allWrong() && c.err == day && c.outage.until != endless
+	if v := r.Result.Violation; v != nil && (!waitsADay || v.Invariant != sim.Convergence) {
+		t.Fatalf("%v\n%s", v, c.scenario())
+	}
+
+	fates := fatesOf(r)
+	requests := map[string]int{}
+	for _, op := range r.History.Ops() {
+		n := r.History.Nodes()[op.Node]
+		at := op.Invoked - clockWarmup
+		requests[n]++
+		problem := c.judgeResponse(op, n, at)
+		if problem == "" && op.Kind == consistency.Put && op.Outcome == consistency.OK && fates.puts[op.Key] == 1 {
+			problem = c.judgeFate(op.Version, n, at, fates)
+		}
+		if problem != "" {
+			t.Fatalf("the %v at %s at %v %s\n%s", op.Kind, n, at.Round(time.Millisecond), problem, c.scenario())
+		}
+	}
+	for _, n := range c.nodes() {
+		if requests[n] < 20 {
+			t.Errorf("%s got only %d requests", n, requests[n])
+		}
+	}
+}
+
+// judgeResponse says what is wrong with the response of n to op, or returns "".
+func (c clockCase) judgeResponse(op consistency.Op, n string, at time.Duration) string {
+	isRead := op.Kind == consistency.Get
+	restarts := c.outage.separates(n, n) && (c.outage.affects(at) || c.outage.affects(at-time.Second))
+	if op.Outcome != consistency.OK {
+		rejoins := c.isRemovable(n) && clocksRightAt < at && at < c.normalAt(n)
+		// The client gives up after the 2 s for which a write may wait for its region.
+		waited := op.Outcome == consistency.Info && c.mayLackRegion(n, at)
+		if restarts || rejoins || (!isRead && (waited || c.mayRefuse(n, at))) {
+			return ""
+		}
+		return "fails: " + op.Refusal
+	}
+	confirmed := op.Region || (!isRead && !op.Local)
+	switch {
+	case c.mustRefuse(n, at) && !isRead:
+		return "is accepted under a clock that is outvoted"
+	case c.mustRefuse(n, at) && confirmed && !restarts: // reads do not wait for the comparison of clocks
+		return "is not marked stale under a clock that is outvoted"
+	case !confirmed && !c.mayLackRegion(n, at):
+		return "is not confirmed by its region"
+	}
+	return ""
+}
+
+// judgeFate says what is wrong with the fate of the acknowledged write v, or returns "".
+func (c clockCase) judgeFate(v store.Version, n string, at time.Duration, fates writeFates) string {
+	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - clockWarmup - at
+	switch {
+	case string(v.Origin.Node) != n && !c.isRemovable(n):
+		return "shows that the node was removed"
+	case ahead > noticedError && !c.isMisled(n):
+		return fmt.Sprintf("has a timestamp that is %v ahead", ahead)
+	case !fates.kept[v] && c.isRemovable(n) && ahead > longestWait:
+		return ""
+	case !fates.kept[v]:
+		return "is lost"
+	}
+	for _, to := range c.nodes() {
+		due := c.arrivesBy(n, to, at)
+		arrival, arrived := fates.arrivals[delivery{version: v, node: to}]
+		if to != n && due < c.end() && (!arrived || arrival > due) {
+			return fmt.Sprintf("has not reached %s by %v", to, due.Round(time.Millisecond))
+		}
+	}
+	return ""
+}
+
+// writeFates says what became of the writes of a run.
+type writeFates struct {
+	puts     map[string]int // by key
+	kept     map[store.Version]bool
+	arrivals map[delivery]time.Duration
+}
+
+type delivery struct {
+	version store.Version
+	node    string
+}
+
+func fatesOf(r *scenario.Run) writeFates {
+	fates := writeFates{puts: map[string]int{}, kept: map[store.Version]bool{}, arrivals: map[delivery]time.Duration{}}
+	for _, op := range r.History.Ops() {
+		if op.Kind == consistency.Put {
+			fates.puts[op.Key]++
+		}
+	}
+	for held := range r.History.FinalVersions() {
+		fates.kept[held.Version] = true
+	}
+	for applied := range r.History.Applied() {
+		if !r.Result.Finished {
+			fates.kept[applied.Version] = true // there are no final replicas, so only the arrivals are judged
+		}
+		d := delivery{version: applied.Version, node: r.History.Nodes()[applied.Node]}
+		if _, again := fates.arrivals[d]; !again {
+			fates.arrivals[d] = time.Duration(applied.At) - clockWarmup
+		}
+	}
+	return fates
+}
+
+func TestWritesFromTheFutureDelayNothingElse(t *testing.T) {
+	const head = `scenario: v1
+name: future-writes
+time: {warmup: 3s, run: 40s, formed: true}
+topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
+`
+	// A write is held back for the error minus the maximum skew, which is 1 s. If its key is
+	// rewritten meanwhile, it can take twice as long.
+	const slightlyOff = `workload: {sessions: 8, arrival: {rate: 40/s}, keys: {count: %d}, mix: {put: 100%%}, write: local}
+faults: [{at: 1s, for: 39s, do: clock.step, on: eu-west-1, by: %s}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: %s}]`
+	for name, text := range map[string]string{
+		"a clock is a little ahead":          fmt.Sprintf(slightlyOff, 1000000, "1500ms", "2s"),
+		"and its node keeps rewriting a key": fmt.Sprintf(slightlyOff, 1, "1500ms", "3s"),
+		"a clock is behind a rewritten key":  fmt.Sprintf(slightlyOff, 1, "-1500ms", "3s"),
+		"a relay has entries from the future": `store: {bound: 10s}
+workload: {sessions: 8, arrival: {rate: 20/s}, keys: {count: 50}, mix: {put: 100%}}
+faults:
+  - {at: 1s, for: 10s, do: net.isolate, on: us-east-1}
+  - {at: 7s, for: 33s, do: clock.step, by: 1h, on: us-east-1}
+assert: [{always: contract}]`,
+	} {
+		t.Run(name, func(t *testing.T) { mustHold(t, head+text) })
+	}
+}
+
+// Each page of the snapshot has an entry that is early, however often it is requested.
+func TestSnapshotFromAClockThatIsALittleAhead(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: early-pages
+time: {run: 30s}
+topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
+store: {gc_min_age: 1s, gc_step: 1s}
+workload: {sessions: 8, arrival: {rate: 40/s}, keys: {count: 1}, mix: {put: 100%}, write: local}
+faults:
+  - {at: 8s, for: 22s, do: clock.step, on: us-east-2, by: 900ms}
+  - {at: 10s, for: 1s, do: proc.wipe, on: us-east-1}
+assert: [{always: contract}, {expect: event.snapshot_installed, after: 10s, within: 19s, ge: 1}]`)
+}
