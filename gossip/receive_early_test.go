@@ -23,7 +23,9 @@ func TestEarlyBatchesAreBounded(t *testing.T) {
 		ahead            time.Duration
 		want             int
 	}{
-		{"an origin keeps pushing", 1, 100, 100, time.Second, 1},
+		{"an origin keeps pushing", 1, 1000, 4 << 10, time.Second, 1000},
+		{"it leaves room for the batches of others", 1, maxEarlyBatches, 100, time.Second, maxEarlyBatches / 2},
+		{"too many origins push", maxEarlyBatches + 1, 1, 100, time.Second, maxEarlyBatches},
 		{"the local clock is behind a thousand writers", 1000, 1, 4 << 10, time.Second, 1000},
 		{"their batches are full", 1000, 1, cfg.MaxBatchBytes, time.Second, maxEarlyBytes/cfg.MaxBatchBytes - 1},
 		{"a batch is a minute early", 1, 1, 100, time.Minute, 1},
@@ -34,7 +36,9 @@ func TestEarlyBatchesAreBounded(t *testing.T) {
 		entry.Version.Timestamp.Wall = int64(tt.ahead)
 		for i := range tt.origins * tt.batches {
 			origin := store.Origin{Node: store.NodeID(fmt.Sprint(i % tt.origins))}
-			early.Hold(clock.Reading{}, origin.Node, &LogBatch{Origin: origin, Rows: []BatchRow{{}}, Entries: []*store.Entry{entry}})
+			batch := &LogBatch{Origin: origin, From: uint64(i / tt.origins), Rows: []BatchRow{{}}, Entries: []*store.Entry{entry}}
+			early.Hold(clock.Reading{}, origin.Node, batch)
+			early.Hold(clock.Reading{}, origin.Node, batch) // a repetition takes no room
 		}
 		if got := len(early.TakeDue(tt.ahead - 1)); got != 0 {
 			t.Errorf("%s: %d batches are delivered too soon", tt.name, got)

@@ -170,8 +170,8 @@ func TestNodeWaitsForAMinuteAtMost(t *testing.T) {
 		fenced  bool
 		says    string
 	}{
-		{setBack: 5 * time.Second, says: "writes wait 3s more"},
-		{setBack: 62 * time.Second, says: "writes wait 1m0s more"},
+		{setBack: 5 * time.Second, says: "writes for 3s more"},
+		{setBack: 62 * time.Second, says: "writes for 1m0s more"},
 		{setBack: 62*time.Second + time.Millisecond, fenced: true, says: "is fenced"},
 	} {
 		c := newClockedNode(t)

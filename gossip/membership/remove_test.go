@@ -364,3 +364,19 @@ func TestRefusedForgetRemovesNoneOfItsMembers(t *testing.T) {
 		t.Error("a member was removed although the request had been refused")
 	}
 }
+
+// Two members that leave together would otherwise interrupt each other's ballots forever.
+func TestRequestToLeaveDoesNotHurryALeavingMember(t *testing.T) {
+	w := grownNet(t, 1, 2)
+	w.run(time.Minute) // the grantors settle
+	m := w.sites[0].membership
+	w.await(t, "no ballot is due soon", func() bool { return m.NextTick() > w.now+time.Second })
+	other := w.sites[1].id
+	m.Leave(w.now)
+	m.Tick(w.now, func() []store.NodeID { return []store.NodeID{other} })
+	due := m.NextTick()
+	m.Receive(w.now, other, &membership.Message{Step: membership.LeaveRequest, Number: m.Epoch().Number + 1})
+	if got := m.NextTick(); got != due {
+		t.Errorf("the request has moved the next ballot from %v to %v", due, got)
+	}
+}

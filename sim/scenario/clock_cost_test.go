@@ -22,7 +22,7 @@ const (
 	harmlessError = 100 * time.Millisecond
 	noticedError  = 2 * time.Second // a larger error is always outvoted by a correct majority
 	leaseRenewal  = 500 * time.Millisecond
-	fewSeconds    = 5 * time.Second
+	allowance     = 5 * time.Second
 	longestWait   = time.Minute
 	rejoinTime    = 20 * time.Second
 )
@@ -151,16 +151,16 @@ func (c clockCase) nodes() (names []string) {
 
 // end returns a time by which all is well again, unless that takes a day.
 func (c clockCase) end() time.Duration {
-	end := clocksRightAt + fewSeconds
+	end := clocksRightAt + allowance
 	if c.outage.until != endless {
-		end = max(end, c.outage.until+fewSeconds)
+		end = max(end, c.outage.until+allowance)
 	}
 	for _, n := range c.nodes() {
 		if normal := c.normalAt(n); normal < time.Hour {
 			end = max(end, normal)
 		}
 	}
-	return end + 2*fewSeconds
+	return end + 2*allowance
 }
 
 // scenario has one client at each node, which hardly ever uses a key twice.
@@ -208,7 +208,7 @@ func (o secondFault) separates(a, b string) bool {
 // affects reports whether a request that begins at the given time can meet the outage, or the
 // seconds in which the nodes connect again.
 func (o secondFault) affects(at time.Duration) bool {
-	return o.do != "" && o.from-2*time.Second <= at && at < o.until+fewSeconds
+	return o.do != "" && o.from-2*time.Second <= at && at < o.until+allowance
 }
 
 // margin returns the correct clocks minus the wrong ones that n reaches, including its own.
@@ -242,9 +242,9 @@ func (c clockCase) isRemovable(n string) bool {
 // normalAt returns the time from which no clock may cost n anything.
 func (c clockCase) normalAt(n string) time.Duration {
 	if !c.isMisled(n) {
-		return clocksRightAt + fewSeconds
+		return clocksRightAt + allowance
 	}
-	caughtUp := clocksRightAt + c.err + fewSeconds
+	caughtUp := clocksRightAt + c.err + allowance
 	rejoined := max(clocksRightAt, c.outage.until) + rejoinTime
 	if c.isRemovable(n) && caughtUp > rejoined+longestWait {
 		return rejoined
@@ -260,11 +260,11 @@ func (c clockCase) mayRefuse(n string, at time.Duration) bool {
 	case c.err.Abs() <= harmlessError, at < clocksWrongAt-inFlight, at >= c.normalAt(n):
 		return false
 	case !c.allWrong():
-		return c.isWrong(n) || c.margin(n, clocksWrongAt) < 0 || c.margin(n, at) < 0 || c.margin(n, at-fewSeconds) < 0
+		return c.isWrong(n) || c.margin(n, clocksWrongAt) < 0 || c.margin(n, at) < 0 || c.margin(n, at-allowance) < 0
 	case c.err > 0:
-		return within(clocksWrongAt, time.Second) || within(clocksRightAt, c.err+fewSeconds)
+		return within(clocksWrongAt, time.Second) || within(clocksRightAt, c.err+allowance)
 	default:
-		return within(clocksWrongAt, -c.err+fewSeconds) || within(clocksRightAt, time.Second)
+		return within(clocksWrongAt, -c.err+allowance) || within(clocksRightAt, time.Second)
 	}
 }
 
@@ -286,9 +286,9 @@ func (c clockCase) mayLackRegion(n string, at time.Duration) bool {
 			return true // a step looks like a suspension, which ends a lease
 		}
 	}
-	inOutage := c.outage.affects(at) || c.outage.affects(at-fewSeconds)
+	inOutage := c.outage.affects(at) || c.outage.affects(at-allowance)
 	return slices.ContainsFunc(c.nodes(), func(other string) bool {
-		isTroubled := c.mayRefuse(other, at) || c.mayRefuse(other, at-fewSeconds)
+		isTroubled := c.mayRefuse(other, at) || c.mayRefuse(other, at-allowance)
 		if !strings.HasPrefix(other, region) {
 			// A region of two has its third grantor elsewhere.
 			return isTroubled && inOutage && c.group.sizes[slices.Index(clockRegions, region)] == 2
@@ -301,16 +301,16 @@ func (c clockCase) mayLackRegion(n string, at time.Duration) bool {
 
 // arrivesBy returns when a write that from accepted at the given time must have reached to.
 func (c clockCase) arrivesBy(from, to string, at time.Duration) time.Duration {
-	due := at + fewSeconds
+	due := at + allowance
 	if c.outage.affects(at) {
-		due += fewSeconds
+		due += allowance
 	}
 	if c.isWrong(from) || c.isWrong(to) {
 		normal := max(c.normalAt(from), c.normalAt(to))
 		due = max(due, min(due+c.err.Abs(), normal))
 	}
 	if c.outage.separates(from, to) && due > c.outage.from {
-		due = max(due, c.outage.until+2*fewSeconds)
+		due = max(due, c.outage.until+2*allowance)
 		if c.isRemovable(to) || (c.isWrong(to) && c.err < -longestWait) { // a fenced node applies no writes
 			due = max(due, c.normalAt(to))
 		}
@@ -435,15 +435,14 @@ name: future-writes
 time: {warmup: 3s, run: 40s, formed: true}
 topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
 `
-	// A write is held back for the error minus the maximum skew, which is 1 s. If its key is
-	// rewritten meanwhile, it can take twice as long.
+	// A write is held back for the error minus the maximum skew, which is 1 s.
 	const slightlyOff = `workload: {sessions: 8, arrival: {rate: 40/s}, keys: {count: %d}, mix: {put: 100%%}, write: local}
 faults: [{at: 1s, for: 39s, do: clock.step, on: eu-west-1, by: %s}]
-assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: %s}]`
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 1200ms}]`
 	for name, text := range map[string]string{
-		"a clock is a little ahead":          fmt.Sprintf(slightlyOff, 1000000, "1500ms", "2s"),
-		"and its node keeps rewriting a key": fmt.Sprintf(slightlyOff, 1, "1500ms", "3s"),
-		"a clock is behind a rewritten key":  fmt.Sprintf(slightlyOff, 1, "-1500ms", "3s"),
+		"a clock is a little ahead":          fmt.Sprintf(slightlyOff, 1000000, "1500ms"),
+		"and its node keeps rewriting a key": fmt.Sprintf(slightlyOff, 1, "1500ms"),
+		"a clock is behind a rewritten key":  fmt.Sprintf(slightlyOff, 1, "-1500ms"),
 		"a relay has entries from the future": `store: {bound: 10s}
 workload: {sessions: 8, arrival: {rate: 20/s}, keys: {count: 50}, mix: {put: 100%}}
 faults:
@@ -467,4 +466,15 @@ faults:
   - {at: 8s, for: 22s, do: clock.step, on: us-east-2, by: 900ms}
   - {at: 10s, for: 1s, do: proc.wipe, on: us-east-1}
 assert: [{always: contract}, {expect: event.snapshot_installed, after: 10s, within: 19s, ge: 1}]`)
+}
+
+// The bookmarks from before the step are ahead of every clock, but the nodes have their writes.
+func TestBookmarksAreServedWhileNodesWaitForTheirClocks(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: bookmarks-ahead
+time: {run: 15s}
+topology: {regions: [us-east, eu-west, sa-east]}
+workload: {sessions: 30, arrival: {rate: 40/s}, mix: {get: 50%, put: 50%}, session: {bookmark: causal}}
+faults: [{at: 5s, for: 10s, do: clock.step, on: all, by: -20s}]
+assert: [{always: contract}, {always: causal}, {expect: availability, kind: get, ge: 100%}]`)
 }

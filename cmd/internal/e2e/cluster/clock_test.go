@@ -80,7 +80,7 @@ func TestNodesThatWaitForTheirClocksServeReads(t *testing.T) {
 
 	for _, proc := range nodes {
 		proc.awaitStatus(t, "how long writes wait", func(s client.Status) bool {
-			return strings.Contains(s.NotReady, "its clock was set back, so writes wait") && s.Consistency == "stale"
+			return strings.Contains(s.NotReady, "its clock was set back, so it rejects writes for") && s.Consistency == "stale"
 		})
 		for probe, want := range map[string]int{"/readyz": http.StatusOK, "/readyz?write": http.StatusServiceUnavailable} {
 			if got, body := harness.Get(t, proc.Monitor+probe); got != want {
