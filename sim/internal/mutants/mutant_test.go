@@ -53,7 +53,7 @@ func readMutants() ([]*mutant, error) {
 }
 
 // parseMutant parses a file such as the following. The lines profile and test are optional, and
-// there may be several changes. "runs: calm" may replace the line profile.
+// there may be several changes. "runs: calm" or "runs: churn" may replace the line profile.
 //
 //	says: A sentence about the mistake.
 //	breaks: Durability

@@ -26,8 +26,17 @@ var (
 
 const (
 	maxSeeds      = 200
+	maxChurnSeeds = 2000 // these runs are much shorter
 	maxShrinkRuns = 2000
 )
+
+// seeds returns how many seeds a search for m tries.
+func (m *mutant) seeds() uint64 {
+	if m.flags == "--churn" {
+		return maxChurnSeeds
+	}
+	return maxSeeds
+}
 
 // TestMutants runs 'hearsay sim explore' for every mutant until it reports the expected violation.
 // It starts at the seed in README.md, and leaves the mutants that no seed finds to TestNamedTests.
@@ -81,10 +90,10 @@ func TestMutants(t *testing.T) {
 // confirm checks that the seeds still find m, starting at its recorded seed.
 func confirm(t *testing.T, program string, m *mutant, seed uint64) detection {
 	t.Helper()
-	d := findSeed(t, program, m, seed, maxSeeds)
+	d := findSeed(t, program, m, seed, m.seeds())
 	if d == nil {
 		t.Fatalf("%s\nnone of the %d seeds from %d on violates %s; if seeds have changed their meaning, run this test with -reseed",
-			m.message, maxSeeds, seed, m.violates)
+			m.message, m.seeds(), seed, m.violates)
 	}
 	if d.seed != seed {
 		t.Logf("the recorded seed %d misses it, and seed %d finds it; -reseed records that", seed, d.seed)
@@ -101,13 +110,13 @@ func search(t *testing.T, program string, m *mutant, old detection) detection {
 		d = findSeed(t, program, m, old.seed, 1)
 	}
 	if d == nil {
-		d = findSeed(t, program, m, 1, maxSeeds)
+		d = findSeed(t, program, m, 1, m.seeds())
 	}
 	switch {
 	case d == nil && m.test.name == "":
 		t.Fatalf("%s\nnone of the first %d seeds violates %s; "+
 			"add the missing situation or check to the simulator, or name a test in bugs/%s.diff",
-			m.message, maxSeeds, m.violates, m.name)
+			m.message, m.seeds(), m.violates, m.name)
 	case d == nil:
 		return detection{}
 	case *update:
@@ -285,8 +294,8 @@ func explore(t *testing.T, program, mutant, flags string, first, seeds uint64, r
 		t.Fatal(err)
 	}
 
-	if flags == "--calm" {
-		keep = filepath.Join(keep, "calm")
+	if flags == "--calm" || flags == "--churn" {
+		keep = filepath.Join(keep, strings.TrimPrefix(flags, "--"))
 	}
 	paths, err := filepath.Glob(filepath.Join(keep, "*", "plan.yaml"))
 	if err != nil || len(paths) != 1 {
