@@ -185,3 +185,25 @@ workload: {sessions: 40, weights: {us-east: 1}, arrival: {rate: 40/s}, values: {
 faults: [{at: 3s, for: 90s, do: disk.slow, on: eu-west, by: 1s}]
 assert: [{always: contract}, {expect: propagation, quantile: 100%, ge: 40s}]`)
 }
+
+// A paused node holds messages back, as a real connection does in a partition. The late echoes must
+// not open the window as if the path had become longer.
+func TestSmallWritesOvertakeAfterAPause(t *testing.T) {
+	for _, seconds := range []int{1, 3, 4} {
+		t.Run(fmt.Sprintf("%ds", seconds), func(t *testing.T) {
+			mustHold(t, fmt.Sprintf(`scenario: v1
+name: backlog-after-a-pause
+time: {formed: true, warmup: 3s, run: 25s, settle: 100s}
+topology: {regions: [{id: fra, nodes: 1}, {id: nyc, nodes: 1}]}
+network: {matrix_rtt_ms: {fra-nyc: 100}, bandwidth: {inter_region: 512Kbit, queue: 1MiB}}
+workload:
+  - {name: bulk, from: 5s, until: 7s, weights: {fra: 1}, arrival: {rate: 125/s}, keys: {count: 100000}, values: {bytes: 4kB},
+     mix: {put: 100%%}, write: local}
+  - {name: small, from: %ds, sessions: 4, weights: {fra: 1}, arrival: {rate: 4/s}, keys: {count: 100000}, mix: {put: 100%%}}
+faults: [{at: 5s, for: %ds, do: proc.pause, on: nyc}]
+assert:
+  - {always: contract}
+  - {expect: propagation, workload: small, quantile: 99%%, le: 1.5s}`, 5+seconds, seconds))
+		})
+	}
+}
