@@ -100,7 +100,8 @@ topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
 workload: {sessions: 40, arrival: {rate: 40/s}, keys: {count: 100000}, values: {bytes: 5000}, mix: {put: 100%}, write: local}
 faults: [{at: 5s, for: 25s, do: net.delay, on: eu-west, by: 1s}]
 assert:
-  - {expect: propagation, quantile: 50%, after: 5s, within: 10s, le: 4s}
+  - {expect: propagation, quantile: 50%, after: 5s, within: 10s, le: 1.1s}
+  - {expect: propagation, quantile: 100%, after: 5s, within: 10s, le: 4s}
   - {expect: propagation, quantile: 50%, after: 15s, within: 10s, ge: 1s, le: 1.1s}`)
 }
 
