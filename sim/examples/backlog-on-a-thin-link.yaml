@@ -19,6 +19,7 @@ assert:
   - {measure: ideal_drain_time}
   # The grace is eight round trips. At 1 Mbit/s, 40 seeds have a mean of 1.13, and the worst has 1.21.
   - {expect: drain_ratio, grace: 800ms, le: 1.25}
+  - {expect: drain_ratio, grace: 800ms, le: 1.2, when: {bandwidth: [512Kbit, 2Mbit, 4Mbit]}}
   # After 10 s, the second node of nyc tries its own link for 3 s. The faster links have finished by then.
   - {expect: wan_bytes_ratio, le: 1.2}
   - {expect: wan_bytes_ratio, le: 1.15, when: {bandwidth: [2Mbit, 4Mbit]}}
