@@ -46,6 +46,14 @@ async function write(page, region, value) {
   await sees(onMap(page, region), value);
 }
 
+/** Polls a condition that the page does not show. The limit only ends a test that hangs. */
+async function until(description, holds) {
+  for (let polls = 0; !(await holds()); polls++) {
+    assert(polls < 600, `gave up waiting until ${description}`);
+    await pause(200);
+  }
+}
+
 /** Opens a sheet, passes it to use, and closes it. */
 async function inSheet(page, name, use) {
   await press(page, name);
@@ -348,6 +356,19 @@ async function seesEverywhere({ cluster, page }, value) {
   for (const { name } of cluster.regions) await sees(onMap(page, name), value);
 }
 
+/**
+ * Waits until the staleness of every node shows that it has all writes acknowledged so far. After a fault, seeing the latest
+ * value does not prove that: each origin's writes catch up separately, and a write can be visible before earlier ones arrive.
+ */
+async function caughtUp(cluster) {
+  const began = performance.now();
+  await until("all nodes have caught up", async () => {
+    const waited = (performance.now() - began) / 1000;
+    const { summary } = await (await fetch(`${cluster.page}/v1/cluster`)).json();
+    return summary.nodes.every((node) => (node.staleness_seconds ?? Infinity) < waited);
+  });
+}
+
 /** Returns the texts in one column of the table of nodes. */
 async function nodesColumn(page, header) {
   let texts;
@@ -442,6 +463,7 @@ async function healAndSample(view, missed) {
   await chaos(cluster, "heal");
   await seesEverywhere(view, missed.value);
   const arrived = Date.now();
+  await caughtUp(cluster);
   const after = await sample();
   assert.deepEqual(after.missing, ["0", "0", "0"]);
   assertBetween((await arrivalTimes(page))[atAP], leastWait, arrived - missed.began);
@@ -536,6 +558,8 @@ test("under traffic through a partition, the page keeps the user's key, and coun
   }
 
   await severalPolls();
+  const readLastKey = () => fetch(`${firstNodes(cluster)[atAP].api}/k9`, { headers: { "X-KV-Namespace": "notes" } });
+  await until("ap-northeast has written every key", async () => (await readLastKey()).ok);
   await press(page, /^Read at ap-northeast-1/);
   await sees(card(page, "Read it"), "ap-northeast-1 returned");
   const readKey = await title.innerText();
@@ -548,7 +572,7 @@ test("under traffic through a partition, the page keeps the user's key, and coun
   await severalPolls();
   assert.equal(await title.innerText(), "“hello” in notes");
 
-  // Writes arrive in order, so a last one shows that two regions have all writes of each other.
+  // On a link without faults, writes arrive in order, so a last one shows that two regions have all writes of each other.
   const [inUS, inEU, inAP] = await stop();
   for (const [from, to] of [
     ["us-east", "eu-west"],
@@ -566,8 +590,7 @@ test("under traffic through a partition, the page keeps the user's key, and coun
 
   await chaos(cluster, "heal");
   await seesEverywhere(view, "e end");
-  await write(page, "ap-northeast", "a end");
-  await seesEverywhere(view, "a end");
+  await caughtUp(cluster);
   await sees(card(page, "Conflicts"), "lost to");
   assert.deepEqual((await view.sample()).missing, ["0", "0", "0"]);
   assert.doesNotMatch(await card(page, "Events").innerText(), /conflict/);
@@ -722,10 +745,7 @@ async function losePeer(page, node, other) {
   await other.stop();
   await sees(page, "connected to 0 of 1 peer");
   const status = async () => (await fetch(`${node.admin}/admin/v1/status`)).json();
-  for (let polls = 0; (await status()).peers?.length; polls++) {
-    assert(polls < 600, "the node still lists its peer");
-    await page.waitForTimeout(200);
-  }
+  await until("the node no longer lists its peer", async () => !(await status()).peers?.length);
   await page.reload();
   await sees(page, "connected to 0 of 1 peer");
   await sees(onMap(page, "cellar"), "no link");
