@@ -454,6 +454,29 @@ assert: [{always: contract}]`,
 	}
 }
 
+// A node whose clock is behind holds back 20 s of writes. If it kept pulling them, they would fill
+// the link that it shares with its neighbors, although the writes need only a sixth of it.
+func TestHeldWritesAreNotPulledAgain(t *testing.T) {
+	const text = `scenario: v1
+name: clock-behind
+time: {warmup: 3s, run: 45s, formed: true}
+topology: {regions: [{id: us-east, nodes: 3}, {id: eu-west, nodes: 3}]}
+network: {bandwidth: {inter_region: 2Mbit}}
+workload: {sessions: 60, weights: {us-east: 1}, arrival: {rate: 20/s}, keys: {count: 1000000}, values: {bytes: 2kB}, mix: {put: 100%%}}
+faults: [{at: 1s, for: 44s, do: clock.step, on: eu-west-1, by: -20s}%s]
+assert:
+  - {always: contract}
+  - {expect: wan_crossings_per_write, le: 2}
+  - {expect: propagation, on: eu-west-2, quantile: 100%%, le: 5s}
+  - {expect: propagation, on: eu-west-1, quantile: 100%%, le: 22s}`
+	for name, fault := range map[string]string{
+		"every push arrives":   "",
+		"some pushes are lost": `, {at: 1s, for: 44s, do: net.drop, p: 2%, link: "all -> eu-west-1"}`,
+	} {
+		t.Run(name, func(t *testing.T) { mustHold(t, fmt.Sprintf(text, fault)) })
+	}
+}
+
 // Each page of the snapshot has an entry that is early, however often it is requested.
 func TestSnapshotFromAClockThatIsALittleAhead(t *testing.T) {
 	mustHold(t, `scenario: v1
