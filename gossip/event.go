@@ -73,8 +73,14 @@ type (
 		Applied, From uint64
 	}
 	// SilentMemberAsked reports that this node asked a connected member for its status, because no
-	// news of that member had arrived through its neighbors.
+	// recent news of that member had arrived through its neighbors.
 	SilentMemberAsked struct{ Member store.NodeID }
+	// DetourTried reports that this node has lacked a write of Origin for Config.DetourAfter, and
+	// is trying to get it through the peer Via.
+	DetourTried struct {
+		Origin store.Origin
+		Via    store.NodeID
+	}
 	// PullSent reports that this node asked a peer for the missing rows of some origins.
 	PullSent struct {
 		To      store.NodeID
@@ -155,6 +161,7 @@ func (OriginPaused) EventName() string           { return "origin_paused_future_
 func (TimestampsRejected) EventName() string     { return "timestamps_rejected" }
 func (TimestampsAccepted) EventName() string     { return "timestamps_accepted" }
 func (GapFound) EventName() string               { return "gap_found" }
+func (DetourTried) EventName() string            { return "detour_tried" }
 func (SilentMemberAsked) EventName() string      { return "silent_member_asked" }
 func (PullSent) EventName() string               { return "pull_sent" }
 func (PullTimedOut) EventName() string           { return "pull_timed_out" }

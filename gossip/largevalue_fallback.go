@@ -20,6 +20,7 @@ type fallbacks struct {
 	routes    *routes
 	applied   *appliedRows
 	dedup     *fetchDedup
+	detours   *detours
 	downloads *downloads
 	gaps      *gaps
 
@@ -67,6 +68,9 @@ func holdsRow(p *peer, origin store.Origin, seq uint64) bool {
 // newest entry of its key. The nearest peer is the best, but a link may only seem to work, so peers
 // that do not respond take turns with the others.
 func (f *fallbacks) chooseHolder(now clock.Reading, wait valueWait, newest *store.Entry) *peer {
+	if via := f.detours.Via(wait.origin); via != nil && holdsRow(via, wait.origin, wait.seq) {
+		return via
+	}
 	mayCross := f.mayCross(now, wait, newest.Version.Origin)
 	candidates := slices.Concat(f.peers.WithHoldings(), []*peer{f.peers.Get(wait.origin.Node)})
 	holders := peersWhere(candidates, func(p *peer) bool {

@@ -60,6 +60,7 @@ func Events() []Event {
 		WriteDowngraded{},
 		WriteUnconfirmed{},
 		gossip.SilentMemberAsked{},
+		gossip.DetourTried{},
 	}
 }
 

@@ -250,7 +250,7 @@ var (
 		case 3:
 			return &gossip.ClockProbe{Sent: time.Duration(someInt64s.Draw(t, "sent")), Wall: someInt64s.Draw(t, "wall")}
 		default:
-			return &gossip.Fetching{Writes: someVectors.Draw(t, "writes")}
+			return &gossip.Fetching{Writes: someVectors.Draw(t, "writes"), Rates: rapid.SliceOfN(rapid.Uint64(), 0, 1).Draw(t, "rates")}
 		}
 	})
 	someOthers = rapid.Custom(func(t *rapid.T) gossip.Message {

@@ -373,6 +373,9 @@ func TestAppendAtBounds(t *testing.T) {
 			return &gossip.Cancel{Origin: origin(store.NodeID(textOf(n)))}
 		}},
 		{"fetched dots in order", 1, 0, func(n int) gossip.Message { return &gossip.Fetching{Writes: twoDots(n)} }},
+		{"rates of fetched dots", 2, 3, func(n int) gossip.Message {
+			return &gossip.Fetching{Writes: twoDots(1), Rates: make([]uint64, n)}
+		}},
 		{"wall of a closed timestamp", 0, -1, report(func(r *progress.Report, n int) { r.Closed.Wall = int64(n) })},
 		{"lags", maxLags, maxLags + 1, report(func(r *progress.Report, n int) {
 			r.Lags = make([]byte, n)

@@ -33,4 +33,7 @@ func (c *codec) cancel(what string, m *gossip.Cancel) {
 func (c *codec) fetching(what string, m *gossip.Fetching) {
 	defer c.End(c.Begin(what))
 	c.vector("writes", &m.Writes)
+	if c.More(len(m.Rates) > 0) {
+		msgpack.List(&c.Cursor, "rates", &m.Rates, 0, len(m.Writes), c.Uint)
+	}
 }

@@ -132,7 +132,7 @@ var (
 	packedMark     = fields{7, true, 100}
 	packedEcho     = fields{7, 100}
 	packedCancel   = fields{fields{0, 0}, 0, packedOrigin}
-	packedFetching = fields{list{fields{packedOrigin, 1}}}
+	packedFetching = fields{list{fields{packedOrigin, 1}}, list{9}}
 	packedEpoch    = fields{
 		2, 6,
 		list{fields{"a", "r", "one", 1, 0}, fields{"b", "r", "", 5, 0}},

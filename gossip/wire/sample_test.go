@@ -334,6 +334,7 @@ func samples() map[string]gossip.Message {
 		"cancel-snapshot":          &gossip.Cancel{Snapshot: math.MaxUint64},
 		"clock-probe":              &gossip.ClockProbe{Sent: 36 * time.Hour, Wall: 1_800_000_000e9},
 		"fetching":                 &gossip.Fetching{Writes: vectorOf(2)},
+		"fetching-with-rates":      &gossip.Fetching{Writes: vectorOf(2), Rates: []uint64{0, 16_000}},
 		"membership-join-request":  joinRequest(membership.Member{Node: "node-0005", Region: "us-east", Name: "n5", Since: at(4, 1)}),
 		"membership-leave-request": membershipMessage(membership.Message{Step: membership.LeaveRequest}),
 		"membership-prepare": membershipMessage(membership.Message{

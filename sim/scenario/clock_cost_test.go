@@ -115,6 +115,7 @@ func TestCostOfSomeWrongClocks(t *testing.T) {
 		"all step 24h0m0s alone",
 		"all step -1m10s beside a dead member",
 		"one of five step 1.5s alone",
+		"one of five step -12s alone",
 		"one of three step 24h0m0s as a peer restarts",
 		"one of three step 1m0s in a partition that heals first",
 		"one of three step 24h0m0s in a partition that heals first",
@@ -163,7 +164,8 @@ func (c clockCase) end() time.Duration {
 	return end + 2*allowance
 }
 
-// scenario has one client at each node, which hardly ever uses a key twice.
+// scenario has one client at each node, which hardly ever uses a key twice. A write has to reach two
+// other regions, and may cross twice as often.
 func (c clockCase) scenario() string {
 	var regions, faults []string
 	for i, region := range clockRegions {
@@ -187,7 +189,8 @@ time: {warmup: %v, run: %v, formed: true}
 topology: {regions: [%s]}
 workload: {sessions: %d, place: by-node, arrival: {model: closed, think: 400ms}, keys: {count: 1000000}, mix: {get: 40%%, put: 60%%}}
 faults: [%s]
-assert: [{always: contract}]`, clockWarmup, c.end(), strings.Join(regions, ", "), len(c.nodes()), strings.Join(faults, ", "))
+assert: [{always: contract}, {expect: wan_crossings_per_write, le: 4}]`,
+		clockWarmup, c.end(), strings.Join(regions, ", "), len(c.nodes()), strings.Join(faults, ", "))
 }
 
 func (c clockCase) isWrong(n string) bool {
@@ -324,6 +327,10 @@ func (c clockCase) test(t *testing.T) {
 	waitsADay := c.allWrong() && c.err == day && c.outage.until != endless
 	if v := r.Result.Violation; v != nil && (!waitsADay || v.Invariant != sim.Convergence) {
 		t.Fatalf("%v\n%s", v, c.scenario())
+	}
+
+	if traffic := r.Verdicts[1]; r.Result.Violation == nil && !traffic.Holds {
+		t.Errorf("%s: %s\n%s", traffic.Assertion.Text, traffic.Message, c.scenario())
 	}
 
 	fates := fatesOf(r)

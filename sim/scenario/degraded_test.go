@@ -2,6 +2,7 @@ package scenario_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"hearsay/sim/scenario"
@@ -124,6 +125,12 @@ func TestSnapshotReturnsToItsRegion(t *testing.T) {
 	const faults = `  - {at: 14s, for: 86s, do: net.bandwidth, link: "fra-1 -> fra-2", rate: 10Mbit}
   - {at: 16s, for: 5s, do: proc.pause, on: fra-1}`
 	mustHold(t, fmt.Sprintf(joinBehindThinLinks, 2, faults, "25s"))
+}
+
+// The neighbor is down when the snapshot begins, so the first large values come from elsewhere.
+func TestValuesOfASnapshotReturnToItsRegion(t *testing.T) {
+	text := fmt.Sprintf(joinBehindThinLinks, 2, "  - {at: 13s, for: 6s, do: proc.crash, on: fra-1}", "20s")
+	mustHold(t, strings.NewReplacer("25/s", "8/s", "40kB", "200kB").Replace(text))
 }
 
 func TestNeighborsThatDeliverNothingDoNotHoldUpASnapshot(t *testing.T) {

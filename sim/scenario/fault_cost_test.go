@@ -25,6 +25,10 @@ const (
 	sweepSeeds    = 3
 )
 
+// mostCrossings limits how often a write is sent to the other region, on average in each run. A
+// plain stream sends it twice if half of the messages are lost.
+const mostCrossings = 3
+
 // A sweepLoad is what each writing node writes.
 type sweepLoad struct {
 	name      string
@@ -205,8 +209,9 @@ faults: [{at: 3s, for: %gs, %s, do: %s}]
 assert:
   - {measure: propagation, quantile: 50%%, after: 3s, within: %[10]gs}
   - {measure: propagation, quantile: 100%%, after: 3s, within: %[10]gs}
+  - {expect: wan_crossings_per_write, le: %[11]d}
   - {always: contract}`,
-			seed, lasts+5, 2000*sweepOneWay, weights, load.perSecond*float64(writers), load.bytes, lasts, target, s.do, within))
+			seed, lasts+5, 2000*sweepOneWay, weights, load.perSecond*float64(writers), load.bytes, lasts, target, s.do, within, mostCrossings))
 		if m := measured(r, 1); m.Of == 0 || m.Missing > 0 {
 			t.Fatalf("seed %d measured %d writes, of which %d did not arrive", seed, m.Of, m.Missing)
 		}
@@ -232,7 +237,6 @@ var beyondLimit = map[string]faultCost{
 	"high net.delay, by: 1s, jitter: 50%":  {median: 2, slowest: 14},
 	"high net.delay, by: 1s, jitter: 100%": {median: 3, slowest: 22},
 	"high net.reorder, p: 25%, window: 3s": {median: 5, slowest: 27},
-	"high net.bandwidth, rate: 512Kbit":    {median: 1.2, slowest: 16},
 	"low net.loss, p: 50%":                 {median: 6.5, slowest: 18},
 	"low net.reorder, p: 25%, window: 1s":  {median: 0.6, slowest: 1.5},
 	"low net.reorder, p: 25%, window: 3s":  {median: 2.5, slowest: 4.5},

@@ -1,0 +1,172 @@
+package scenario_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/node/nodetest/testenv"
+)
+
+// This file tests the promise "One degraded link" of docs/guarantees.md. It judges each run by its
+// history alone: every acknowledged write must be on every node within the bound. None of the
+// allowances of `always: contract` applies, and only slowStarts has a slower write.
+
+// A linkShape is a cluster, and the link in it that is degraded.
+type linkShape struct {
+	name    string
+	regions map[string]int // the nodes of each
+	link    string
+}
+
+var threeRegionsOfTwo = map[string]int{"us-east": 2, "eu-west": 2, "ap-northeast": 2}
+
+var linkShapes = []linkShape{
+	{"between regions", threeRegionsOfTwo, "us-east <-> eu-west"},
+	{"between lone nodes", map[string]int{"us-east": 1, "eu-west": 1, "ap-northeast": 1}, "us-east <-> eu-west"},
+	{"to one of three", map[string]int{"us-east": 1, "eu-west": 3}, "us-east <-> eu-west-3"},
+	{"to one of two from afar", map[string]int{"af-south": 1, "ap-northeast": 2}, "af-south -> ap-northeast-2"},
+	{"from one of three", map[string]int{"us-east": 3, "eu-west": 1}, "us-east-1 -> eu-west"},
+	{"from one of two", map[string]int{"us-east": 2, "eu-west": 2}, "us-east-1 -> eu-west"},
+	{"from one of two to six", map[string]int{"us-east": 2, "eu-west": 6}, "us-east-1 <-> eu-west"},
+	{"inside a region of three", map[string]int{"us-east": 3, "eu-west": 1}, "us-east-1 <-> us-east-2"},
+	{"inside a region of two", threeRegionsOfTwo, "us-east-1 <-> us-east-2"},
+	{"inside one of two regions", map[string]int{"ap-northeast": 2, "eu-west": 2}, "eu-west-1 <-> eu-west-2"},
+	{"inside the only region of two", map[string]int{"ap-northeast": 1, "eu-west": 2}, "eu-west-1 -> eu-west-2"},
+}
+
+// degradations has the faults for each bound. Long bounds need long runs, so they get fewer.
+var degradations = map[time.Duration][]string{
+	5 * time.Second: {
+		"net.cut", "net.clog", "net.bandwidth, rate: 64Kbit", "net.bandwidth, rate: 256Kbit",
+		"net.loss, p: 25%", "net.loss, p: 50%", "net.delay, by: 2s, jitter: 50%", "net.delay, by: 8s",
+	},
+	10 * time.Second: {"net.bandwidth, rate: 64Kbit", "net.loss, p: 50%", "net.delay, by: 8s"},
+	time.Minute:      {"net.bandwidth, rate: 64Kbit"},
+}
+
+// slowStarts has the cases that need a part of the eight round trips by which a value of 200 kB
+// extends any bound, each with its limit. In this one, the write waits for an exchange, the news of
+// it needs a detour too, and the value then takes four round trips of 0.36 s.
+var slowStarts = map[string]time.Duration{"to one of two from afar net.loss, p: 50% 5s 200kB batched": 6 * time.Second}
+
+// A linkCase is one run, in which each node writes 60 kB a second to new keys.
+type linkCase struct {
+	shape       linkShape
+	fault       string
+	bound       time.Duration
+	kilobytes   int // of each value
+	propagation string
+}
+
+func linkCases() (all []linkCase) {
+	for _, shape := range linkShapes {
+		for bound, faults := range degradations {
+			for _, fault := range faults {
+				for _, kilobytes := range []int{20, 200} {
+					for _, propagation := range []string{"immediate", "batched"} {
+						all = append(all, linkCase{shape: shape, fault: fault, bound: bound, kilobytes: kilobytes, propagation: propagation})
+					}
+				}
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b linkCase) int { return strings.Compare(a.String(), b.String()) })
+	return all
+}
+
+func (c linkCase) String() string {
+	return fmt.Sprintf("%s %s %v %dkB %s", c.shape.name, c.fault, c.bound, c.kilobytes, c.propagation)
+}
+
+func (c linkCase) scenario() string {
+	var regions []string
+	nodes := 0
+	for id, size := range c.shape.regions {
+		regions = append(regions, fmt.Sprintf("{id: %s, nodes: %d}", id, size))
+		nodes += size
+	}
+	slices.Sort(regions)
+	lasts := c.bound*4/3 + 10*time.Second
+	return fmt.Sprintf(`scenario: v1
+name: one-link
+time: {formed: true, warmup: 9s, run: %v, settle: 200s}
+topology: {regions: [%s]}
+store: {bound: %v, propagation: %s}
+workload: {sessions: %d, place: by-node, arrival: {rate: %g/s}, keys: {count: 1000000}, mix: {put: 100%%}, values: {bytes: %dkB}, write: local}
+faults: [{at: 2s, for: %v, link: "%s", do: %s}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: %v}]`,
+		lasts+2*time.Second, strings.Join(regions, ", "), c.bound, c.propagation,
+		4*nodes, float64(60*nodes)/float64(c.kilobytes), c.kilobytes, lasts, c.shape.link, c.fault, max(c.bound, slowStarts[c.String()]))
+}
+
+func (c linkCase) test(t *testing.T) {
+	t.Parallel()
+	r := mustHold(t, c.scenario())
+	if slowest := measured(r, 1); slowest.Of < 5 || slowest.Missing > 0 {
+		t.Errorf("the run measured %d writes, of which %d did not arrive", slowest.Of, slowest.Missing)
+	}
+	if _, isListed := slowStarts[c.String()]; isListed && measured(r, 1).Value <= c.bound.Seconds() {
+		t.Error("the slowest write is within the bound: delete the case from slowStarts")
+	}
+	if t.Failed() {
+		t.Log(c.scenario())
+	}
+}
+
+func TestOneDegradedLinkKeepsTheBound(t *testing.T) {
+	testenv.LongOnly(t, "simulates about 500 scenarios")
+	for _, c := range linkCases() {
+		t.Run(c.String(), c.test)
+	}
+}
+
+// Each of these cases depends on another kind of detour.
+func TestSomeDegradedLinksKeepTheBound(t *testing.T) {
+	all := linkCases()
+	for _, name := range []string{
+		"between regions net.bandwidth, rate: 64Kbit 5s 20kB immediate",
+		"between lone nodes net.bandwidth, rate: 64Kbit 5s 200kB batched",
+		"to one of two from afar net.delay, by: 8s 5s 20kB immediate",
+		"from one of two net.loss, p: 50% 5s 20kB immediate",
+		"inside one of two regions net.bandwidth, rate: 256Kbit 5s 200kB immediate",
+		"inside the only region of two net.bandwidth, rate: 256Kbit 5s 20kB immediate",
+	} {
+		i := slices.IndexFunc(all, func(c linkCase) bool { return c.String() == name })
+		if i < 0 {
+			t.Fatalf("there is no case %q", name)
+		}
+		t.Run(name, all[i].test)
+	}
+}
+
+// The writes of a wait of 10 s, or a single value, need more than 3 s on the healthy link too.
+func TestFastDetourOutlastsItsTry(t *testing.T) {
+	const text = `scenario: v1
+name: long-detour
+time: {run: 40s}
+topology: {regions: [af-south, {id: ap-northeast, nodes: 2}]}
+network: {bandwidth: {inter_region: 4Mbit}}
+workload: {from: 3s, until: 30s, sessions: 1, weights: {af-south: 1}, arrival: {model: closed, think: %s}, keys: {count: 100000},
+  mix: {put: 100%%}, values: {bytes: %s}}
+faults: [{at: 2s, for: 38s, link: "af-south -> ap-northeast-2", do: net.bandwidth, rate: 128Kbit}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, ge: 10s, le: 22s}]`
+	for size, think := range map[string]string{"200kB": "1s", "4MB": "14s"} {
+		t.Run(size, func(t *testing.T) { mustHold(t, fmt.Sprintf(text, think, size)) })
+	}
+}
+
+// Even the shortest promised bound leaves a healthy cluster alone.
+func TestHealthyClusterTakesNoDetour(t *testing.T) {
+	for _, propagation := range []string{"immediate", "batched"} {
+		mustHold(t, `scenario: v1
+name: healthy
+time: {formed: true, warmup: 9s, run: 15s}
+topology: {regions: [{id: us-east, nodes: 3}, {id: eu-west, nodes: 2}, ap-northeast]}
+store: {bound: 5s, propagation: `+propagation+`}
+workload: {arrival: {rate: 20/s}, keys: {count: 1000000}, mix: {put: 100%}, values: {bytes: 10kB}}
+assert: [{expect: event.detour_tried, le: 0}, {expect: event.silent_member_asked, le: 0}]`)
+	}
+}
