@@ -72,33 +72,28 @@ func (c *checker) syncTime(g graph, m sim.Machine, route chain, since time.Durat
 // chunk, whatever the bandwidth.
 func (c *checker) slowStartTime(m sim.Machine, a *ack, route chain) time.Duration {
 	direct := c.roundTrip(c.cluster.Machine(a.Origin.Node).Index(), m.Index())
-	bytes := max(c.largestSince(a), c.detourBacklog(a, route))
-	doublings := bits.Len64(uint64(bytes / store.ChunkBytes))
-	return 2 * time.Duration(doublings) * max(direct, route.roundTrip)
+	// The small values that piled up while the nodes were looking for route cross a connection that
+	// may have been idle.
+	bytes := max(c.largestSince(a), c.writtenBefore(a, route.detour))
+	return 2 * time.Duration(doublings(bytes)) * max(direct, route.roundTrip)
 }
 
-// detourBacklog returns the size of the small values that the writer of a may have piled up, up to
-// a, while the nodes were looking for route. They then cross a connection that may have been idle.
-// A healthy route has no such backlog.
-func (c *checker) detourBacklog(a *ack, route chain) (bytes int64) {
-	for _, w := range c.writesUpTo(a, route.detour) {
-		bytes += int64(len(w.entry.Value))
-	}
-	return bytes
-}
+// doublings returns how often a chunk must be doubled to exceed the given size.
+func doublings(bytes int64) int { return bits.Len64(uint64(bytes / store.ChunkBytes)) }
 
-// writesUpTo returns the writes that the origin of a made in the given period, which ends with a.
-func (c *checker) writesUpTo(a *ack, period time.Duration) (writes []*write) {
+// writtenBefore returns the size of the small values that the origin of a wrote in the given
+// period, which ends with a.
+func (c *checker) writtenBefore(a *ack, period time.Duration) (bytes int64) {
 	for seq := a.seq; seq > 0; seq-- {
 		w := c.findWrite(a.Origin, seq)
 		if w == nil || w.at <= a.at-period {
 			break
 		}
 		if w.entry != nil {
-			writes = append(writes, w)
+			bytes += int64(len(w.entry.Value))
 		}
 	}
-	return writes
+	return bytes
 }
 
 // transferTime returns how long links of limited bandwidth need for the writes that m lacked at the
