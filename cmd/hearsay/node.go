@@ -227,7 +227,8 @@ func dialAddress(listener string) string {
 // validates them and completes cfg.
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute,
-		"time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
+		"time within which a write must reach all nodes; a node tries a detour after a quarter of it or 10s, "+
+			"and logs a warning when it is exceeded")
 	propagation := addChoice(cmd, "propagation", "", "when writes travel to other regions: immediate, or batched four times per "+
 		"--propagation-bound (4s or more) and at least every 15s. Batches save traffic, but a destroyed region loses its last one",
 		node.PropagationNames()...)

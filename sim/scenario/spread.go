@@ -59,9 +59,11 @@ func (r *reader) measureBound(s *storeSpec, c *Case) {
 	}
 	c.Config.MeasureBound = asks(lateWrites, lateness)
 	immediate := c.Config.Propagation == sim.Immediate && !varies(s.Propagation)
-	if varies(s.Bound) && immediate && c.Config.Profile == profile.Fast && !asks(lateWrites, lateness, alarmTime) {
+	mayTakeDetours := len(c.Config.Faults) > 0 || c.Config.Network.Rate > 0
+	if varies(s.Bound) && immediate && !mayTakeDetours && c.Config.Profile == profile.Fast && !asks(lateWrites, lateness, alarmTime) {
 		r.note(s.Bound,
-			"store.bound does not change how writes travel with immediate propagation, so its values give the same traffic and staleness: "+
+			"store.bound does not change how writes travel with immediate propagation on a healthy network, "+
+				"so its values give the same traffic and staleness: "+
 				"set store.propagation to batched, or measure %s, %s or %s to see which bounds are met",
 			lateWrites, lateness, alarmTime)
 	}

@@ -154,8 +154,9 @@ workload: {arrival: {rate: 5/s}}
 func TestNotesAboutSettingsWithoutEffect(t *testing.T) {
 	const bounds = "vary: {b: [2s, 60s]}\nstore: {bound: \"${b}\"}\n"
 	for text, want := range map[string]string{
-		bounds + "assert: [{measure: propagation}]": "does not change how writes travel",
-		bounds + "assert: [{measure: late_writes}]": "",
+		bounds + "assert: [{measure: propagation}]":                                                    "does not change how writes travel",
+		bounds + "assert: [{measure: late_writes}]":                                                    "",
+		bounds + "faults: [{for: 5s, do: net.delay, by: 1s, on: b}]\nassert: [{measure: propagation}]": "",
 	} {
 		notes := parse(t, small+text).Notes
 		if got := fmt.Sprint(notes); !strings.Contains(got, want) || (want == "" && len(notes) > 0) {
