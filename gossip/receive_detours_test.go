@@ -75,24 +75,27 @@ func TestTriesBackOffUnlessTheyHelp(t *testing.T) {
 	wasted := []int{10, 33, 76, 159, 242, 325}
 	for _, tt := range []struct {
 		name      string
+		via       store.NodeID
 		rate      int // of a try, in bytes per second
 		catchesUp bool
 		began     []int // the seconds at which the tries begin
 		seconds   int   // that they take together
 	}{
-		{name: "the pauses double up to 80 s", began: wasted, seconds: 18},
-		{name: "twice the usual rate is not enough", rate: 2000, began: wasted, seconds: 18},
-		{name: "a faster try goes on", rate: 2002, began: []int{10}, seconds: 320},
-		{name: "a node that catches up waits for 10 s again", catchesUp: true, seconds: 30},
+		{name: "the pauses double up to 80 s", via: "c1", began: wasted, seconds: 18},
+		{name: "the usual rate is not enough", via: "c1", rate: 1000, began: wasted, seconds: 18},
+		{name: "a faster try goes on", via: "c1", rate: 1001, began: []int{10}, seconds: 320},
+		{name: "in the same region, twice that rate is not enough", via: "a2", rate: 2000, began: wasted, seconds: 18},
+		{name: "but more than that is", via: "a2", rate: 2001, began: []int{10}, seconds: 320},
+		{name: "a node that catches up waits for 10 s again", via: "c1", catchesUp: true, seconds: 30},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := newDetourRig("a1", "c1")
+			r := newDetourRig("a1", tt.via)
 			var began []int
 			var seconds int
 			var via store.NodeID
 			for second := range 330 {
 				wasTrying := via != ""
-				if via = r.round("a1", "a1", "c1"); via == "" {
+				if via = r.round("a1", "a1", tt.via); via == "" {
 					r.NoteData(r.peers.Get("a1"), r.origin, 1000)
 					continue
 				}

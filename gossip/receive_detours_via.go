@@ -58,11 +58,11 @@ func (ds *detours) chooseRemote(now time.Duration, l *lag, t *try) *peer {
 // it. The exception is the writer's region, unless the tries are paused, or this node is telling
 // others in its own region what it fetches, so that they can try that region instead.
 func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
-	writer, _ := ds.routes.membership.Epoch().Member(l.origin.Node)
+	writerRegion := ds.regionOf(l.origin)
 	var slowRegion string
 	if t.source != nil {
 		othersTry := now < t.source.sendingUntil && len(ds.peers.Local()) > 0
-		if t.source.Region != writer.Region || othersTry || now < l.pausedUntil {
+		if t.source.Region != writerRegion || othersTry || now < l.pausedUntil {
 			slowRegion = t.source.Region
 		}
 	}
@@ -73,7 +73,7 @@ func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 		case !p.far, p == t.source, p.Region == slowRegion, p.needsSnapshot, now < p.avoidUntil:
 		case p.ID == l.origin.Node:
 			writerItself = append(writerItself, p)
-		case p.Region == writer.Region:
+		case p.Region == writerRegion:
 			nearWriter = append(nearWriter, p)
 		default:
 			third = append(third, p)

@@ -11,10 +11,10 @@ import (
 // docs/guarantees.md states them.
 
 const (
-	// leastPromisedBound and leastPromisedRounds are the shortest bound that is promised, in time
-	// and in status intervals.
+	// The shortest bound that is promised, in time, in status intervals, and in maximum skews.
 	leastPromisedBound  = 5 * time.Second
 	leastPromisedRounds = 25
+	leastPromisedSkews  = 5
 	// longestDetourWait limits the quarter of the bound for which writes pile up before a detour.
 	longestDetourWait = 10 * time.Second
 )
@@ -23,7 +23,7 @@ const (
 // degrade a single link. Such a chain gets no time for a detour, so the bound itself applies.
 func (c *checker) promisedChain(g graph, a *ack, m sim.Machine) (route chain, promised bool) {
 	bound := c.cfg.PropagationBound
-	if bound < max(leastPromisedBound, leastPromisedRounds*c.cfg.StatusInterval) {
+	if bound < max(leastPromisedBound, leastPromisedRounds*c.cfg.StatusInterval, leastPromisedSkews*c.cfg.MaxSkew) {
 		return chain{}, false
 	}
 	if slices.Contains(g.unfit, true) || !c.isOneLink(g.faults) {

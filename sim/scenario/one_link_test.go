@@ -158,6 +158,35 @@ assert: [{always: contract}, {expect: propagation, quantile: 100%%, ge: 10s, le:
 	}
 }
 
+// The detour carries one and a half times the writes, so writes are late on it too. A node that
+// takes it for the slow path returns to the thin link, where the slowest write takes 40 s.
+func TestNodeStaysOnANarrowDetour(t *testing.T) {
+	const text = `scenario: v1
+name: narrow-detour
+time: {formed: true, warmup: 9s, run: 90s, settle: 200s}
+topology: {regions: [us-east, eu-west, ap-northeast]}
+store: {bound: 20s}
+network: {bandwidth: {inter_region: 1200Kbit}}
+workload: {sessions: 24, weights: {us-east: 1}, arrival: {rate: 2/s}, keys: {count: 1000000}, mix: {put: 100%%}, values: {bytes: 50kB}, write: local}
+faults: [{at: 2s, for: 88s, link: "us-east <-> eu-west", do: net.bandwidth, rate: %s}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, ge: 5s, le: 20s}]`
+	for _, rate := range []string{"64Kbit", "600Kbit"} {
+		t.Run(rate, func(t *testing.T) { mustHold(t, fmt.Sprintf(text, rate)) })
+	}
+}
+
+// A node turns to the third region by itself just before a write becomes late.
+func TestNodeDoesNotBlameItsNewSource(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: new-source
+time: {formed: true, warmup: 9s, run: 30s, settle: 200s}
+topology: {regions: [{id: ap-southeast, nodes: 2}, eu-central, {id: ap-northeast, nodes: 3}]}
+store: {bound: 5s, propagation: batched}
+workload: {sessions: 24, weights: {ap-southeast: 1}, arrival: {rate: 3/s}, keys: {count: 1000000}, mix: {put: 100%}, values: {bytes: 70kB}, write: local}
+faults: [{at: 2s, for: 28s, link: "ap-southeast <-> eu-central", do: net.loss, p: 70%}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%, le: 5s}]`)
+}
+
 // Even the shortest promised bound leaves a healthy cluster alone.
 func TestHealthyClusterTakesNoDetour(t *testing.T) {
 	for _, propagation := range []string{"immediate", "batched"} {
