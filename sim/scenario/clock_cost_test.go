@@ -115,7 +115,7 @@ func TestCostOfSomeWrongClocks(t *testing.T) {
 		"all step 24h0m0s alone",
 		"all step -1m10s beside a dead member",
 		"one of five step 1.5s alone",
-		"one of five step -12s alone",
+		"one of three step -12s alone",
 		"one of three step 24h0m0s as a peer restarts",
 		"one of three step 1m0s in a partition that heals first",
 		"one of three step 24h0m0s in a partition that heals first",
@@ -164,8 +164,8 @@ func (c clockCase) end() time.Duration {
 	return end + 2*allowance
 }
 
-// scenario has one client at each node, which hardly ever uses a key twice. A write has to reach two
-// other regions, and may cross twice as often.
+// scenario has one client at each node, which hardly ever uses a key twice. A write has to reach
+// two other regions, and may cross twice as often.
 func (c clockCase) scenario() string {
 	var regions, faults []string
 	for i, region := range clockRegions {
