@@ -46,17 +46,29 @@ func run(args []string) error {
 		return err
 	}
 	module = joinSegments(module)
-	var compressed bytes.Buffer
-	w := gzip.NewWriter(&compressed)
-	_, err = w.Write(module)
-	if err := errors.Join(err, w.Close()); err != nil {
-		return err
+	compressed, err := compress(module)
+	if err != nil {
+		return fmt.Errorf("compress %s: %w", engine, err)
 	}
 
 	return errors.Join(
 		os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644),
 		os.WriteFile(engine, module, 0o644),
-		os.WriteFile(engine+".gz", compressed.Bytes(), 0o644))
+		os.WriteFile(engine+".gz", compressed, 0o644))
+}
+
+// compress returns data in the gzip format, at the highest level.
+func compress(data []byte) ([]byte, error) {
+	var compressed bytes.Buffer
+	w, err := gzip.NewWriterLevel(&compressed, gzip.BestCompression)
+	if err != nil {
+		return nil, err
+	}
+	_, writeErr := w.Write(data)
+	if err := errors.Join(writeErr, w.Close()); err != nil {
+		return nil, err
+	}
+	return compressed.Bytes(), nil
 }
 
 // joinSegments rewrites a module from Go's linker so that all data is in a single segment. The
