@@ -214,6 +214,7 @@ func TestLeaveRequestHoldsForOneEpoch(t *testing.T) {
 	w := grownNet(t, 1, 4)
 	leaver, proposer := w.sites[3], w.sites[0]
 	request := membership.Message{Step: membership.LeaveRequest, Number: proposer.disk.Epoch.Number + 1}
+	request.Ballot.Node = proposer.id
 	proposer.membership.Receive(w.now, leaver.id, &request)
 	next := proposer.disk.Epoch
 	next.Number++
@@ -375,8 +376,30 @@ func TestRequestToLeaveDoesNotHurryALeavingMember(t *testing.T) {
 	m.Leave(w.now)
 	m.Tick(w.now, func() []store.NodeID { return []store.NodeID{other} })
 	due := m.NextTick()
-	m.Receive(w.now, other, &membership.Message{Step: membership.LeaveRequest, Number: m.Epoch().Number + 1})
+	request := membership.Message{Step: membership.LeaveRequest, Number: m.Epoch().Number + 1}
+	request.Ballot.Node = w.sites[0].id
+	m.Receive(w.now, other, &request)
 	if got := m.NextTick(); got != due {
 		t.Errorf("the request has moved the next ballot from %v to %v", due, got)
+	}
+}
+
+// All members get a request to leave. If all of them started a ballot, a drain would cost a number
+// of messages that is quadratic in the size of the cluster.
+func TestOnlyTheNamedMemberStartsADrain(t *testing.T) {
+	for _, named := range []bool{true, false} {
+		w := grownNet(t, 1, 4)
+		w.run(time.Minute) // the grantors settle
+		member, other, leaver := w.sites[0], w.sites[1], w.sites[3]
+		request := membership.Message{Step: membership.LeaveRequest, Number: member.disk.Epoch.Number + 1}
+		request.Ballot.Node = other.id
+		if named {
+			request.Ballot.Node = member.id
+		}
+		member.membership.Receive(w.now, leaver.id, &request)
+		w.run(10 * time.Second)
+		if removed := w.removed(leaver.id); removed != named {
+			t.Errorf("the request names the member that got it: %v, but that member has removed the sender: %v", named, removed)
+		}
 	}
 }

@@ -39,6 +39,59 @@ func TestLeave(t *testing.T) {
 	}
 }
 
+// drainTime runs cfg, in which machine 0 is drained at the given time, and returns how long it
+// takes until that machine is no longer a member.
+func drainTime(t *testing.T, cfg sim.Config, at time.Duration) time.Duration {
+	t.Helper()
+	cfg.Faults = append(cfg.Faults, sim.Fault{ID: 100, Spec: fault.MemberLeave{}, At: at, For: cfg.For - at, On: []int{0}})
+	w := newWorld(cfg)
+	id := w.fleet.machines[0].peer.ID
+	advance(w, at)
+	if !w.fleet.latest.isMember(id) {
+		t.Fatalf("seed %d: %s is not a member when its drain begins", cfg.Seed, id)
+	}
+	for w.fleet.latest.isMember(id) && w.Step() {
+	}
+	took := w.Now() - at
+	if v := w.Run().Violation; v != nil {
+		t.Errorf("seed %d: %v", cfg.Seed, v)
+	}
+	return took
+}
+
+// Two other regions grow from one node to five, and each new grantor takes an epoch. The drain must
+// wait once for the grants from before such an epoch to expire, but not again for each of them.
+func TestDrainWhileOtherRegionsGrow(t *testing.T) {
+	const joinAt, leaveAt, limit = 8 * time.Second, 10 * time.Second, 5 * time.Second
+	seeds := uint64(40)
+	if !testenv.Long() {
+		seeds = 4
+	}
+	var times []time.Duration
+	for seed := range seeds {
+		cfg := clusterOf(seed, leaveAt+limit, 3, 5, 5)
+		cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.MemberJoin{}, For: joinAt, On: []int{4, 5, 6, 7, 9, 10, 11, 12}}}
+		took := drainTime(t, cfg, leaveAt)
+		if took > limit {
+			t.Errorf("seed %d: the drain takes %v, want at most %v", seed, took, limit)
+		}
+		times = append(times, took)
+	}
+	slices.Sort(times)
+	t.Logf("the median drain takes %v, and the slowest %v", times[len(times)/2], slices.Max(times))
+}
+
+// The member with the lowest ID cannot hear the request, so another one must start the ballot.
+func TestDrainBesideABrokenLink(t *testing.T) {
+	const leaveAt, limit = 12 * time.Second, time.Second
+	cfg := clusterOf(1, 2*leaveAt, 4)
+	cfg.Start = sim.StartAsMembers
+	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetPartition{}, At: time.Second, For: cfg.For, Groups: [][]int{{0}, {1}}}}
+	if took := drainTime(t, cfg, leaveAt); took > limit {
+		t.Errorf("the drain takes %v, want at most %v", took, limit)
+	}
+}
+
 // A partitioned node is removed while it accepts writes. It is asked to leave either before its
 // removal or after the partition. The writes that only its disk has go into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
