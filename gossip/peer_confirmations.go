@@ -171,20 +171,21 @@ func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool
 	return need <= 0
 }
 
-// MajorityKnows reports whether a majority of the members of epoch have said that they have adopted
-// that epoch. It requests a status from each connected member that has not said so yet.
-func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
+// CountKnowing returns how many of members, other than this node, have said that they have adopted
+// the given epoch or a later one. It requests a status from each connected member that has not said
+// so yet.
+func (c *confirmations) CountKnowing(members []membership.Member, epoch uint64) int {
 	know := 0
-	for _, member := range epoch.Members {
+	for _, member := range members {
 		switch p := c.peers.Get(member.Node); {
 		case p == nil:
-		case p.Epoch() >= epoch.Number:
+		case p.Epoch() >= epoch:
 			know++
 		default:
 			c.statuses.RequestFull(p)
 		}
 	}
-	return know > len(epoch.Members)/2
+	return know
 }
 
 // A peer that makes no progress is asked eagerRequests times, a round trip apart, in case a

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/store"
 )
@@ -35,7 +36,7 @@ func anyStatus(*gossip.Status) bool { return true }
 func TestConfirmationNeedsNoFullStatus(t *testing.T) {
 	n, writer, remote := awaitAll(t)
 	n.run(2 * n.cfg.StatusInterval)
-	if writer.HeldByAll(1) != 1 {
+	if writer.HeldByAll(clock.Reading{}, 1) != 1 {
 		t.Error("the write was not confirmed")
 	}
 	if got := n.countStatuses(remote, writer, func(s *gossip.Status) bool { return s.Full }); got > 0 {
@@ -54,7 +55,7 @@ func TestConfirmationIsRequestedOncePerRoundTrip(t *testing.T) {
 	}
 	n.lose = nil
 	n.run(3 * n.cfg.StatusInterval)
-	if writer.HeldByAll(1) != 1 {
+	if writer.HeldByAll(clock.Reading{}, 1) != 1 {
 		t.Error("the lost confirmation was not requested again")
 	}
 }

@@ -215,7 +215,7 @@ func (n *Node) heldByAll() uint64 {
 	for i := range n.pendingReplies.all {
 		oldest = min(oldest, n.pendingReplies.all[i].reply.Seq)
 	}
-	return n.engine.HeldByAll(oldest)
+	return n.engine.HeldByAll(n.step.now, oldest)
 }
 
 // heldByRegion returns the sequence number up to which the region has synced this node's writes.

@@ -1,0 +1,57 @@
+package scenario_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// A removed node serves `region` reads for as long as it has a lease. In each case Ann's write at
+// level all must succeed, and the removed node us-east-1 must not then give Bob an older value as
+// `region`.
+func TestLevelAllWaitsForTheLeaseOfARemovedNode(t *testing.T) {
+	const head = `scenario: v1
+name: removed-node-has-a-lease
+topology: {regions: [{id: us-east, nodes: 3}]}
+time: {formed: true, run: 20s}
+script:
+  steps:
+    - {at: WHEN, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
+    - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}
+assert: [{always: contract}, {expect: event.write_unconfirmed, le: 0}]
+`
+	for name, tt := range map[string]struct{ when, faults string }{
+		"it is cut off, and uses its last lease": {when: "1.1s", faults: `faults:
+  - {at: 1s, for: 2s, do: net.isolate, on: us-east-1}
+  - {at: 1.05s, do: member.forget, on: us-east-1, by: us-east-3}`},
+		// The writer first gets a lease without the removed node, which proves nothing about later.
+		"a grantor misses the epoch for seconds, and gives it new leases": {when: "8s", faults: `faults:
+  - {at: 1s, for: 11s, do: net.epoch_loss, p: 100%, link: "us-east-2 -> all"}
+  - {at: 1s, for: 3s, do: net.isolate, on: us-east-1}
+  - {at: 1s, for: 14s, do: net.partition, groups: [us-east-1, us-east-2]}
+  - {at: 1.05s, do: member.forget, on: us-east-1, by: us-east-2}`},
+	} {
+		t.Run(name, func(t *testing.T) { mustHold(t, strings.Replace(head, "WHEN", tt.when, 1)+tt.faults) })
+	}
+}
+
+// A node that is too far from its region gets no lease. Its writes still reach the level all, even
+// after a node of its region was removed and after its own restart.
+func TestLevelAllNeedsNoLease(t *testing.T) {
+	const head = `scenario: v1
+name: level-all-without-a-lease
+topology: {regions: [{id: us-east, nodes: 4}]}
+time: {formed: true, run: 25s}
+workload: {write: all, sessions: 60, arrival: {rate: 8/s}, mix: {put: 100%}}
+assert: [{always: contract}, {expect: availability, on: us-east-1, after: 15s, ge: 90%}]
+faults:
+  - {at: 2s, do: net.delay, by: 400ms, on: us-east-1}
+`
+	const removal = "  - {at: 4s, for: 1s, do: member.leave, on: us-east-4}\n"
+	for name, faults := range map[string]string{
+		"without a removal": "",
+		"after a removal":   removal,
+		"after a restart":   removal + "  - {at: 9s, for: 100ms, do: proc.crash, on: us-east-1}",
+	} {
+		t.Run(name, func(t *testing.T) { mustHold(t, head+faults) })
+	}
+}
