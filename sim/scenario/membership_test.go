@@ -55,3 +55,22 @@ faults:
 		t.Run(name, func(t *testing.T) { mustHold(t, head+faults) })
 	}
 }
+
+// A new node with a correct clock first reaches a fenced member that has restarted. If that member
+// admitted it, the new node would get a timestamp from the future, and would serve nothing for as
+// long as another member is down.
+func TestFencedMemberAdmitsNobody(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: fenced-member-admits-a-node
+topology: {regions: [{id: us-east, nodes: 6}]}
+time: {run: 50s}
+workload: {sessions: 6, arrival: {rate: 6/s}, mix: {put: 100%}}
+faults:
+  - {at: 1s, for: 14s, do: net.isolate, on: us-east-1}
+  - {at: 7s, for: 3s, do: clock.step, by: 1h, on: us-east-1}
+  - {at: 12s, for: 1s, do: proc.crash, on: us-east-1}
+  - {at: 12s, do: proc.crash, on: us-east-5}
+  - {at: 13s, for: 8s, do: net.partition, groups: [us-east-6, [us-east-2, us-east-3, us-east-4]]}
+  - {at: 18s, do: member.join, on: us-east-6}
+assert: [{always: contract}, {expect: availability, on: us-east-6, after: 40s, ge: 100%}]`)
+}
