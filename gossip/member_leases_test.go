@@ -17,8 +17,6 @@ type leaseOwner struct {
 
 func (o *leaseOwner) Epoch() *membership.Epoch      { return &o.epoch }
 func (o *leaseOwner) WasFenced() bool               { return false }
-func (o *leaseOwner) Members() []membership.Member  { return o.epoch.Members }
-func (o *leaseOwner) Self() int                     { return 0 }
 func (o *leaseOwner) AckedThrough() clock.Timestamp { return o.resolved }
 func (o *leaseOwner) EverResolved() clock.Timestamp { return o.resolved }
 
