@@ -47,6 +47,8 @@ func TestForeignEpoch(t *testing.T) {
 		{name: "a lone founder meets a larger cluster", own: founder, theirs: unrelated, want: ignores},
 		{name: "an unrelated cluster was recovered", own: member, theirs: recovered(5, members("c"), 2), want: ignores},
 		{name: "a survivor missed the decision", own: member, theirs: recovered(5, members("a"), 1), want: adopts},
+		{name: "a survivor's disk was rolled back", own: member, theirs: recovered(7, members("a"), 1), want: adopts},
+		{name: "it was rolled back past two recoveries", own: member, theirs: recovered(7, members("a"), 1, 2), want: adopts},
 		{name: "a node was waiting to join", own: waiting, theirs: successor, want: adopts},
 		{name: "a survivor went on in the old cluster", own: member, theirs: recovered(4, members("a"), 1), want: yields},
 		{name: "a lost node returns", own: member, theirs: successor, after: membership.YieldWindow - 1, want: yields},

@@ -74,3 +74,21 @@ faults:
   - {at: 18s, do: member.join, on: us-east-6}
 assert: [{always: contract}, {expect: availability, on: us-east-6, after: 40s, ge: 100%}]`)
 }
+
+// The disk of a survivor is rolled back to several epochs before a recovery. Its peers must notice
+// that as they would without the recovery, so that the node is replaced.
+func TestSurvivorIsRolledBackToBeforeARecovery(t *testing.T) {
+	r := mustHold(t, `scenario: v1
+name: survivor-rolled-back
+topology: {regions: [{id: us-east, nodes: 3}, {id: eu-west, nodes: 3}]}
+time: {run: 25s}
+workload: {sessions: 3, arrival: {rate: 5/s}}
+faults:
+  - {at: 1s, for: 22s, do: proc.restore, on: us-east-1}
+  - {at: 3s, for: 100ms, do: member.leave, on: eu-west-3}
+  - {at: 12s, for: 1s, do: cluster.lose_majority, on: eu-west}
+assert: {always: contract}`)
+	if why := r.Unchecked(); why != "" {
+		t.Errorf("the run is not checked: %s", why)
+	}
+}
