@@ -498,6 +498,28 @@ faults:
 assert: [{always: contract}, {expect: event.snapshot_installed, after: 10s, within: 19s, ge: 1}]`)
 }
 
+// A node whose clock is far ahead reports its clock, and the propagation bound only if it does miss
+// writes for that long.
+func TestClockThatIsAheadRaisesOnlyTrueAlarms(t *testing.T) {
+	const text = `scenario: v1
+name: clock-ahead
+time: {run: 22s, formed: true}
+store: {bound: 5s}
+topology: {regions: [{id: us-east, nodes: 3}, {id: eu-west, nodes: 3}]}
+workload: {sessions: 6, arrival: {rate: 5/s}}
+assert:
+  - {always: contract}
+  - {expect: event.clock_skew_detected, ge: 1}
+  - {expect: event.propagation_bound_exceeded, within: 15s, le: 0}
+  - {expect: event.propagation_bound_exceeded, after: 15s, within: 3s, ge: 1, le: 1}
+faults:
+  - {at: 2s, for: 20s, do: clock.step, by: 1h, on: us-east-1}
+  - {at: 12s, for: 10s, do: net.isolate, on: us-east-1}
+`
+	t.Run("the clock jumps", func(t *testing.T) { mustHold(t, text) })
+	t.Run("the node starts with it", func(t *testing.T) { mustHold(t, text+"  - {at: 1s, for: 2s, do: proc.crash, on: us-east-1}") })
+}
+
 // The bookmarks from before the step are ahead of every clock, but the nodes have their writes.
 func TestBookmarksAreServedWhileNodesWaitForTheirClocks(t *testing.T) {
 	mustHold(t, `scenario: v1
