@@ -498,6 +498,19 @@ faults:
 assert: [{always: contract}, {expect: event.snapshot_installed, after: 10s, within: 19s, ge: 1}]`)
 }
 
+// The two steps add up to more than a run waits out for any single one.
+func TestOverlappingClockStepsAreWaitedOut(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: two-steps
+time: {run: 15s}
+topology: {regions: [{id: us-east, nodes: 3}]}
+workload: {sessions: 3, arrival: {rate: 5/s}}
+faults:
+  - {at: 7s, for: 6s, do: clock.step, by: 80s, on: all}
+  - {at: 8s, for: 4s, do: clock.step, by: 80s, on: all}
+assert: {always: contract}`)
+}
+
 // A node whose clock is far ahead reports its clock, and the propagation bound only if it does miss
 // writes for that long.
 func TestClockThatIsAheadRaisesOnlyTrueAlarms(t *testing.T) {

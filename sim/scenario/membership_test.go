@@ -75,6 +75,24 @@ faults:
 assert: [{always: contract}, {expect: availability, on: us-east-6, after: 40s, ge: 100%}]`)
 }
 
+// No cluster can be recovered from a node that has none of its data.
+func TestMajorityIsNotLostWhileTheSurvivorNeedsASnapshot(t *testing.T) {
+	r := mustHold(t, `scenario: v1
+name: only-survivor-needs-a-snapshot
+topology: {regions: [{id: us-east, nodes: 3}]}
+time: {run: 15s}
+store: {gc_min_age: 500ms, gc_step: 1s}
+workload: {sessions: 3, arrival: {rate: 5/s}}
+faults:
+  - {at: 4s, for: 10s, do: net.snapshot_loss, p: 100%}
+  - {at: 5s, do: member.join, on: us-east-3}
+  - {at: 10s, for: 1s, do: cluster.lose_majority, on: all_but(us-east-3)}
+assert: {always: contract}`)
+	if why := r.Unchecked(); !strings.Contains(why, "could not recover") {
+		t.Errorf("the run is not checked because of %q, want the fault to be skipped", why)
+	}
+}
+
 // The disk of a survivor is rolled back to several epochs before a recovery. Its peers must notice
 // that as they would without the recovery, so that the node is replaced.
 func TestSurvivorIsRolledBackToBeforeARecovery(t *testing.T) {
