@@ -154,8 +154,8 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 // r.Resolved came from the member that had the writes. shrink then lowers r.Resolved to resolved.
 // That is below the start of the origin: a member that had resolved the start would have a
 // surviving write, or would have collected the origin. Collected origins stay at or below
-// r.Resolved, because every member had resolved their writes. The exception is that all remaining
-// members have joined since then and have not caught up.
+// r.Resolved, because every member had resolved their writes. A member that has joined since then
+// and is still behind needs a snapshot, so it reports nothing and the removal waits; see Owner.Held.
 func (r *Removed) shrink(remaining []memberReport, resolved clock.Timestamp) {
 	collected := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool {
 		return !isCollected(remaining, seqRange.Origin)
