@@ -155,7 +155,7 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 // That is below the start of the origin: a member that had resolved the start would have a
 // surviving write, or would have collected the origin. Collected origins stay at or below
 // r.Resolved, because every member had resolved their writes. A member that has joined since then
-// and is still behind needs a snapshot, so it reports nothing and the removal waits; see Owner.Held.
+// and is still behind needs a snapshot, so it reports nothing and the removal waits.
 func (r *Removed) shrink(remaining []memberReport, resolved clock.Timestamp) {
 	collected := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool {
 		return !isCollected(remaining, seqRange.Origin)
