@@ -3,6 +3,7 @@ package nodetest
 import (
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -92,5 +93,35 @@ func TestStartNamesADirectoryWithoutSpace(t *testing.T) {
 	cfg.Node.DiskReserve = 1 << 60
 	if _, err := Start(t.Context(), cfg); !errors.Is(err, node.ErrDiskFull) || !strings.Contains(err.Error(), cfg.Dir) {
 		t.Errorf("Start = %v, want ErrDiskFull with the directory", err)
+	}
+}
+
+// The client of the backup reads none of it until the node is back.
+func TestCrashDuringABackupEndsOnlyItsNode(t *testing.T) {
+	c := NewCluster(t)
+	ctx := t.Context()
+	us := c.Client("us-east")
+	value := make([]byte, node.MaxValue) // more than the sockets hold
+	if _, err := us.Put(ctx, "notes", "k", value); err != nil {
+		t.Fatal(err)
+	}
+	backup, err := c.Admin("us-east").Backup(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer backup.Close()
+
+	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"us-east"}, For: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	c.Heal()
+	if err := c.Settle(c.ctx); err != nil { // c.ctx ends if the cluster fails
+		t.Fatal(err)
+	}
+	if e, err := c.Client("us-east").Get(ctx, "notes", "k"); len(e.Value) != len(value) {
+		t.Errorf("Get at the restarted node = %d bytes, %v; want %d", len(e.Value), err, len(value))
+	}
+	if _, err := io.Copy(io.Discard, backup); err == nil {
+		t.Error("the backup ends without an error, although it is incomplete")
 	}
 }

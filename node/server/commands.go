@@ -1,6 +1,8 @@
 package server
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,8 +31,27 @@ var errNoData = errors.New("the node does not have the data of its cluster yet: 
 // just started first waits up to 1.5 s for the status of another member.
 const backupWait = 5 * time.Second
 
-// Backup implements admin.Source. Overwritten large values are not dropped while the backup runs.
+// Backup implements admin.Source. The backup passes through a pipe, so that it closes its view when
+// the node stops, even if w is blocked. Otherwise its client could make Close wait forever.
 func (s *Server) Backup(w io.Writer) error {
+	pr, pw := io.Pipe()
+	stopWatching := context.AfterFunc(s.life.stopped, func() { pr.CloseWithError(s.Alive()) })
+	defer stopWatching()
+	saved := make(chan error, 1)
+	go func() {
+		defer pw.Close()
+		saved <- s.saveBackup(pw)
+	}()
+	_, err := io.Copy(w, pr)
+	pr.CloseWithError(err)
+	return cmp.Or(<-saved, err)
+}
+
+// backupBuffer is how many bytes of a backup pass through its pipe at a time.
+const backupBuffer = 32 << 10
+
+// saveBackup writes a backup to w. Overwritten large values are not dropped meanwhile.
+func (s *Server) saveBackup(w io.Writer) error {
 	if err := s.Alive(); err != nil {
 		return err
 	}
@@ -56,7 +77,11 @@ func (s *Server) Backup(w io.Writer) error {
 	if !v.ReadView.CaughtUp() {
 		return errNoData
 	}
-	saved, err := backup.Save(w, v, s.identity)
+	out := bufio.NewWriterSize(w, backupBuffer)
+	saved, err := backup.Save(out, v, s.identity)
+	if err == nil {
+		err = out.Flush()
+	}
 	if err != nil {
 		s.log.Warn("backup failed", zap.Error(err))
 		return err

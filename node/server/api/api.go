@@ -23,6 +23,8 @@ var (
 
 // A Backend is the node behind a front end. It must be safe for concurrent use.
 type Backend interface {
+	// Alive returns an error once the node has stopped.
+	Alive() error
 	// View returns the latest view, which the caller must close.
 	View() *kv.View
 	// ViewChanged returns a channel that is closed when there is a newer view, or nil if the node

@@ -72,3 +72,16 @@ func TestListEndsWhenItsClientLeaves(t *testing.T) {
 		t.Errorf("List = %v, %v; want %v", page, err, context.Canceled)
 	}
 }
+
+// A stoppedBackend is a node that has stopped since a request got its view.
+type stoppedBackend struct{ api.Backend }
+
+func (stoppedBackend) Alive() error { return errors.New("crashed") }
+
+func TestListEndsWhenItsNodeStops(t *testing.T) {
+	f := drainedQueue(t, profile.Config{})
+	f.Backend = stoppedBackend{f.Backend}
+	if page, err := listQueue(t.Context(), f, ""); !errors.Is(err, api.ErrStopped) {
+		t.Errorf("List = %v, %v; want %v", page, err, api.ErrStopped)
+	}
+}

@@ -54,6 +54,7 @@ func (b *backend) View() *kv.View {
 	return &kv.View{Now: clock.Reading{Wall: now}, ReadView: &node.ReadView{Entries: b, Resolved: clock.Timestamp{Wall: now}}}
 }
 
+func (*backend) Alive() error                 { return nil }
 func (*backend) ViewChanged() <-chan struct{} { return nil }
 func (*backend) WaitIsStuck(bool) bool        { return false }
 func (*backend) Flush()                       {}

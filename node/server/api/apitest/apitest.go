@@ -178,6 +178,9 @@ func (b *Backend) ViewChanged() <-chan struct{} {
 // Flush implements api.Backend.
 func (*Backend) Flush() {}
 
+// Alive implements api.Backend.
+func (*Backend) Alive() error { return nil }
+
 // WaitIsStuck implements api.Backend.
 func (*Backend) WaitIsStuck(bool) bool { return false }
 
