@@ -16,6 +16,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 
@@ -147,6 +148,30 @@ func TestWritesOnAStalledDiskLeaveRoomForReads(t *testing.T) {
 			put.crowd(t, s)
 			keyRequest{method: "GET"}.wantOK(t, s)
 		})
+	}
+}
+
+// Only the syncs of large values are slow here, so the disk never counts as stalled.
+func TestUploadsOnASlowDiskLeaveRoomForReads(t *testing.T) {
+	var slow atomic.Bool
+	cfg := smallConfig(t)
+	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if slow.Load() && op.Kind == errorfs.OpFileSync && strings.Contains(op.Path, "staging") {
+			<-t.Context().Done()
+		}
+		return nil
+	}))
+	s := open(t, cfg)
+	awaitReady(t, s)
+	put := keyRequest{method: "PUT", body: strings.Repeat("v", store.MaxInline+1)}
+	t.Run("all uploads of a burst succeed while the disk is fast", func(t *testing.T) { put.wantBurstOK(t, s) })
+
+	slow.Store(true)
+	put.crowd(t, s)
+	keyRequest{method: "GET"}.wantOK(t, s)
+	keyRequest{method: "PUT"}.wantOK(t, s)
+	if n := s.Budget().Stats().Shed[budget.Cause{Token: budget.Everyone, Reason: budget.Refused}]; n > 0 {
+		t.Errorf("%d requests found no room, want the uploads to yield before that", n)
 	}
 }
 

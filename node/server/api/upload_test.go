@@ -34,7 +34,7 @@ func TestUploadOfEveryLength(t *testing.T) {
 	} {
 		sent := bytes.Repeat([]byte("0123456789abcde"), n/15+1)[:n]
 		for _, size := range []int64{int64(n), -1, int64(n) + 1000} {
-			v, err := u.Read(iotest.HalfReader(bytes.NewReader(sent)), size)
+			v, err := u.Read(t.Context(), iotest.HalfReader(bytes.NewReader(sent)), size)
 			if err != nil || v.Excess != 0 {
 				t.Fatalf("Read of %d bytes with the size %d: %d excess, %v", n, size, v.Excess, err)
 			}
@@ -68,7 +68,7 @@ func wantNothingStaged(t *testing.T, b *apitest.Backend) {
 func TestTooLongAnUploadLeavesNothing(t *testing.T) {
 	b, u := uploads(t)
 	const size = node.MaxValue + 5
-	got, err := u.Read(io.LimitReader(endless{}, size), -1)
+	got, err := u.Read(t.Context(), io.LimitReader(endless{}, size), -1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,16 +81,16 @@ func TestTooLongAnUploadLeavesNothing(t *testing.T) {
 func TestBrokenUploadLeavesNothing(t *testing.T) {
 	b, u := uploads(t)
 	body := io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(errors.New("broken")))
-	_, err := u.Read(body, 1<<20)
+	_, err := u.Read(t.Context(), body, 1<<20)
 	refusalReason(t, err, 400)
 	wantNothingStaged(t, b)
 }
 
 func TestStageAndDropLarge(t *testing.T) {
-	b := apitest.New(t)
+	b, u := uploads(t)
 	large := make([]byte, store.MaxInline+1)
 	original := []node.Write{{Value: large}, {Value: []byte("small")}, {Value: large}}
-	ws, err := api.StageLarge(b.Staging(), original)
+	ws, err := u.StageLarge(t.Context(), original)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestStageAndDropLarge(t *testing.T) {
 func TestCorruptValueIsBrokenOff(t *testing.T) {
 	b, u := uploads(t)
 	const n = 96*store.ChunkBytes + store.ChunkBytes/2
-	v, err := u.Read(io.LimitReader(endless{}, n), n)
+	v, err := u.Read(t.Context(), io.LimitReader(endless{}, n), n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 func TestDisconnectedClientIsNotReported(t *testing.T) {
 	b, u := uploads(t)
-	v, err := u.Read(io.LimitReader(endless{}, 1<<20), -1)
+	v, err := u.Read(t.Context(), io.LimitReader(endless{}, 1<<20), -1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func (b target) elapse(d time.Duration) {
 func (b target) accept(t *testing.T, ws ...node.Write) {
 	t.Helper()
 	b.Advance(time.Second)
-	ws, err := api.StageLarge(b.Staging(), ws)
+	ws, err := api.NewUploads(b.Staging()).StageLarge(t.Context(), ws)
 	if err == nil {
 		_, err = b.Write(t.Context(), ws)
 	}

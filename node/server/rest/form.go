@@ -65,7 +65,7 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 			return value, nil, api.Invalid("the form has two parts named value")
 		case name == "value":
 			hasValue = true
-			value, err = req.Uploads.Read(part, r.ContentLength)
+			value, err = req.Uploads.Read(r.Context(), part, r.ContentLength)
 		case name == "metadata" && metadata != nil:
 			return value, nil, api.Invalid("the form has two parts named metadata")
 		case name == "metadata":

@@ -188,8 +188,8 @@ func (*Backend) WaitIsStuck(bool) bool { return false }
 func (b *Backend) BookmarkKey() bookmark.Key { return bookmark.NewKey("c1", nil) }
 
 // Write implements api.Backend.
-func (b *Backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error) {
-	ws, err := api.StageLarge(staging{b}, ws)
+func (b *Backend) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
+	ws, err := api.NewUploads(staging{b}).StageLarge(ctx, ws)
 	if err != nil {
 		return nil, err
 	}

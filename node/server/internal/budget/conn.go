@@ -25,6 +25,7 @@ type Conn struct {
 	hasCPU   bool
 	reserved int64         // bytes
 	waited   time.Duration // how much of MaxWait the current request has used
+	queued   time.Duration // the part of waited that preceded its call
 }
 
 type connKey struct{}
@@ -101,6 +102,7 @@ func (c *Conn) Begin(ctx context.Context) (mustClose bool, err error) {
 		return false, err
 	}
 	c.inCall = true
+	c.queued = c.waited
 	return a.connSlots.crowded(), nil
 }
 

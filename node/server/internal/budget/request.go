@@ -1,9 +1,23 @@
 package budget
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // The functions in this file take the context of a request. If that is not derived from a Conn's
 // context, they limit nothing.
+
+// Queued returns how long the request has waited for its connection slot and its call.
+func Queued(ctx context.Context) time.Duration {
+	c := ConnOf(ctx)
+	if c == nil {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.queued
+}
 
 // Reserve sets the memory that the request may hold until it ends, in bytes. Call it before
 // allocating them. It returns at once for up to CallBytes, and for less than the request has
