@@ -243,6 +243,44 @@ func TestStalledDiskAcceptsNoWrites(t *testing.T) {
 	}
 }
 
+// The sender's window opens only if the receiver reads chunks and echoes marks during a sync.
+func TestLargeValueCrossesDuringOneSync(t *testing.T) {
+	const size = 16 * store.ChunkBytes
+	writer := openReady(t, loneConfig(t))
+	var written atomic.Int64 // chunks
+	resume := make(chan struct{})
+	cfg := loneConfig(t)
+	cfg.Region = "elsewhere"
+	cfg.Node.Bootstrap = false
+	cfg.Transport.Seeds = []string{writer.PeerAddr()}
+	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		switch {
+		case !strings.Contains(op.Path, "staging/"):
+		case op.Kind == errorfs.OpFileWriteAt:
+			written.Add(1)
+		case op.Kind == errorfs.OpFileSync:
+			<-resume
+		}
+		return nil
+	}))
+	receiver := openReady(t, cfg)
+	endSyncs := sync.OnceFunc(func() { close(resume) })
+	defer endSyncs()
+
+	key := store.Key{Namespace: "ns", Name: "k"}
+	if _, err := writer.Write(t.Context(), []node.Write{{Key: key, Value: make([]byte, size), Ack: node.AckLocal}}); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "all chunks to be written", func() bool { return written.Load() >= size/store.ChunkBytes })
+	endSyncs()
+	await(t, "the value", func() bool {
+		v := receiver.View()
+		defer v.Close()
+		_, err := v.Get(key.Namespace, key.Name)
+		return err == nil
+	})
+}
+
 // BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes
 // with level local and 64 writers, on two nodes in alternating slices.
 func BenchmarkLocalWrites(b *testing.B) {

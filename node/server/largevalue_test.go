@@ -2,15 +2,20 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"reflect"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"hearsay/gossip"
+	"hearsay/node"
 	"hearsay/store"
 	"hearsay/store/memstore"
 )
@@ -97,20 +102,28 @@ func TestDropQueueIsBounded(t *testing.T) {
 // A watchedStaging records which uploads a crash could damage.
 type watchedStaging struct {
 	store.Staging
+	beforeSync func(store.Upload) error // if not nil, it can delay or fail a sync
+
+	mu       sync.Mutex
 	unsynced map[store.Upload]bool
 	syncs    int
-	syncErr  error
 }
 
 func (s *watchedStaging) Stage(u store.Upload, offset int64, data []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.unsynced[u] = true
 	return s.Staging.Stage(u, offset, data)
 }
 
 func (s *watchedStaging) SyncStaged(u store.Upload) error {
-	if s.syncErr != nil {
-		return s.syncErr
+	if s.beforeSync != nil {
+		if err := s.beforeSync(u); err != nil {
+			return err
+		}
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.syncs++
 	delete(s.unsynced, u)
 	return s.Staging.SyncStaged(u)
@@ -127,89 +140,148 @@ func watchedLargeValues(t *testing.T) (*largeValues, *watchedStaging) {
 }
 
 // requestChunk makes l expect chunk i of u, and returns that chunk.
-func requestChunk(l *largeValues, u store.Upload, i, size int) *gossip.Chunk {
-	data := bytes.Repeat([]byte{byte(i + 1)}, size)
-	piece := gossip.Piece{Upload: u, Offset: int64(i * size), Size: int64(size), Hash: sha256.Sum256(data)}
+func requestChunk(l *largeValues, u store.Upload, i int) *gossip.Chunk {
+	data := []byte{byte(i), 1}
+	piece := gossip.Piece{Upload: u, Offset: int64(i * len(data)), Size: int64(len(data)), Hash: sha256.Sum256(data)}
 	l.expectFetched([]gossip.Envelope{{Message: &gossip.Fetch{Pieces: []gossip.Piece{piece}}}})
 	return &gossip.Chunk{Piece: piece, Data: data}
 }
 
-func TestChunksAreReportedAfterTheirSync(t *testing.T) {
-	l, disk := watchedLargeValues(t)
-	u, v := l.NewUpload(), l.NewUpload()
-	chunks := []*gossip.Chunk{requestChunk(l, u, 0, 10), requestChunk(l, v, 0, 10), requestChunk(l, u, 1, 10)}
-	var want []gossip.Message
-	for _, c := range chunks {
-		if got := l.receive("a", c); len(got) > 0 {
-			t.Fatalf("reported %+v before the mark", got[0])
-		}
-		want = append(want, &gossip.Chunk{Piece: c.Piece})
-	}
+// A chunkReceiver is a largeValues whose syncs end when the test says so. It runs in a synctest
+// bubble.
+type chunkReceiver struct {
+	*largeValues
+	t       *testing.T
+	disk    *watchedStaging
+	results map[store.Upload]chan error // end the syncs
+	got     chan gossip.Message         // what the node is told
+}
 
-	mark := &gossip.Mark{Serial: 1, Bulk: true}
-	if got := l.receive("b", mark); len(got) != 1 {
-		t.Errorf("the mark of another peer yields %d messages, want only itself", len(got))
-	}
-	if got := l.receive("a", mark); !reflect.DeepEqual(got, append(want, mark)) {
-		t.Errorf("reported %v, want the chunks without their data, and then the mark", got)
-	}
-	if len(disk.unsynced) > 0 || disk.syncs != 2 {
-		t.Errorf("%d syncs left %v unsynced, want one sync for each upload", disk.syncs, disk.unsynced)
+// newChunkReceiver returns a receiver, and two uploads for it.
+func newChunkReceiver(t *testing.T) (r *chunkReceiver, u, v store.Upload) {
+	l, disk := watchedLargeValues(t)
+	u, v = l.NewUpload(), l.NewUpload()
+	r = &chunkReceiver{largeValues: l, t: t, disk: disk, got: make(chan gossip.Message, 2*maxUnsynced)}
+	r.results = map[store.Upload]chan error{u: make(chan error), v: make(chan error)}
+	disk.beforeSync = func(u store.Upload) error { return <-r.results[u] }
+	go l.reportSynced(t.Context(), func(m node.Received) { r.got <- m.Message })
+	return r, u, v
+}
+
+// fetch requests and receives chunk i of u.
+func (r *chunkReceiver) fetch(u store.Upload, i int) *gossip.Chunk {
+	c := requestChunk(r.largeValues, u, i)
+	r.receive(r.t.Context(), "a", c)
+	synctest.Wait()
+	return c
+}
+
+// endSync ends the running sync of u with err.
+func (r *chunkReceiver) endSync(u store.Upload, err error) {
+	r.results[u] <- err
+	synctest.Wait()
+}
+
+// wantReported checks which chunks were reported since the last call, and that they are stored.
+func (r *chunkReceiver) wantReported(when string, chunks ...*gossip.Chunk) {
+	r.t.Helper()
+	if len(r.got) != len(chunks) {
+		r.t.Fatalf("%s: %d chunks are reported, want %d", when, len(r.got), len(chunks))
 	}
 	for i, c := range chunks {
-		if !bytes.Equal(l.readChunk(c).Data, c.Data) {
-			t.Errorf("chunk %d is not stored", i)
+		if got, want := <-r.got, (&gossip.Chunk{Piece: c.Piece, Missing: c.Missing}); !reflect.DeepEqual(got, want) {
+			r.t.Errorf("%s: report %d is %+v, want %+v", when, i, got, want)
+		}
+		if !bytes.Equal(r.readChunk(c).Data, c.Data) {
+			r.t.Errorf("%s: chunk %d is not stored", when, i)
 		}
 	}
 }
 
-func TestChunksAreNotReportedIfTheirSyncFails(t *testing.T) {
-	l, disk := watchedLargeValues(t)
-	disk.syncErr = errors.New("I/O error")
-	l.receive("a", requestChunk(l, l.NewUpload(), 0, 10))
-	mark := &gossip.Mark{Serial: 1, Bulk: true}
-	if got := l.receive("a", mark); len(got) != 1 || got[0] != mark {
-		t.Errorf("reported %v, want only the mark", got)
-	}
-}
-
-// A peer that sends no marks cannot fill the memory.
-func TestChunkGroupsAreBounded(t *testing.T) {
-	for _, tt := range []struct {
-		name        string
-		size, limit int
-	}{
-		{name: "by bytes", size: store.ChunkBytes, limit: maxGroupBytes / store.ChunkBytes},
-		{name: "by number", size: 1, limit: gossip.MaxPieces},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			l, disk := watchedLargeValues(t)
-			u := l.NewUpload()
-			for i := range 2 * tt.limit {
-				want := 0
-				if (i+1)%tt.limit == 0 {
-					want = tt.limit
-				}
-				if got := l.receive("a", requestChunk(l, u, i, tt.size)); len(got) != want {
-					t.Fatalf("chunk %d yields %d messages, want %d", i, len(got), want)
-				}
-			}
-			if disk.unsynced[u] || disk.syncs != 2 {
-				t.Errorf("%d syncs left %v unsynced, want one sync for each full group", disk.syncs, disk.unsynced)
-			}
-			if len(l.groups) > 0 {
-				t.Errorf("%d groups are waiting, want none", len(l.groups))
-			}
-		})
-	}
-}
-
-func TestWaitingGroupsAreBounded(t *testing.T) {
-	l, _ := watchedLargeValues(t)
-	for i := range maxGroups + 1 {
-		passed := l.receive(store.NodeID(rune('A'+i)), &gossip.Chunk{Missing: true})
-		if waits := len(passed) == 0; waits != (i < maxGroups) {
-			t.Errorf("the chunk of peer %d waits: %v, want only those of the first %d peers to wait", i, waits, maxGroups)
+func TestChunksThatArriveDuringASyncShareTheNext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, u, v := newChunkReceiver(t)
+		first := r.fetch(u, 0)
+		probe := &gossip.Chunk{Piece: gossip.Piece{Upload: u}, Missing: true}
+		later := []*gossip.Chunk{r.fetch(u, 1), r.fetch(v, 0), r.fetch(u, 2), probe}
+		r.receive(t.Context(), "a", probe)
+		r.wantReported("during the first sync")
+		r.endSync(u, nil)
+		r.wantReported("after the first sync", first)
+		r.endSync(v, nil) // it does not wait for that of u
+		r.wantReported("during the second sync")
+		r.endSync(u, nil)
+		r.wantReported("after the second sync", later...)
+		if len(r.disk.unsynced) > 0 || r.disk.syncs != 3 {
+			t.Errorf("%d syncs left %v unsynced, want 3 syncs and nothing", r.disk.syncs, r.disk.unsynced)
 		}
-	}
+	})
+}
+
+func TestFailedSyncLosesOnlyTheChunksOfItsUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, u, v := newChunkReceiver(t)
+		first := r.fetch(v, 0)
+		r.fetch(u, 0)
+		second := r.fetch(v, 1)
+		r.endSync(v, nil)
+		r.fetch(u, 1) // written during the sync that fails
+		r.endSync(u, errors.New("I/O error"))
+		r.endSync(v, nil)
+		r.endSync(u, nil)
+		r.wantReported("after the failure", first, second)
+
+		again := r.fetch(u, 0)
+		r.endSync(u, nil)
+		r.wantReported("after a new request", again)
+	})
+}
+
+func TestUploadThatIsDroppedDuringItsSync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, u, v := newChunkReceiver(t)
+		r.fetch(u, 0)
+		r.drop([]store.Upload{u})
+		r.endSync(u, nil)
+		r.wantReported("after the drop")
+		if err := r.ReadStaged(u, 0, make([]byte, 1)); !errors.Is(err, store.ErrNotFound) {
+			t.Errorf("ReadStaged after the drop: %v, want ErrNotFound", err)
+		}
+
+		c := r.fetch(v, 0)
+		r.drop([]store.Upload{v})
+		synctest.Wait()
+		requestChunk(r.largeValues, v, 0)
+		r.endSync(v, nil)
+		r.wantReported("after a drop and a new request", c)
+	})
+}
+
+// The connections of peers wait for room, and no chunk is lost.
+func TestUnsyncedChunksAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, u, _ := newChunkReceiver(t)
+		var chunks []*gossip.Chunk
+		for i := range 1 + maxUnsynced { // the first one is being synced
+			chunks = append(chunks, r.fetch(u, i))
+		}
+		excess := requestChunk(r.largeValues, u, len(chunks))
+		var received atomic.Bool
+		go func() {
+			r.receive(t.Context(), "a", excess)
+			received.Store(true)
+		}()
+		synctest.Wait()
+		if received.Load() {
+			t.Errorf("more than %d chunks wait for a sync", maxUnsynced)
+		}
+
+		stopped, stop := context.WithCancel(t.Context())
+		stop()
+		r.receive(stopped, "b", requestChunk(r.largeValues, u, len(chunks)+1)) // must return
+
+		close(r.results[u])
+		synctest.Wait()
+		r.wantReported("after all syncs", append(chunks, excess)...)
+	})
 }

@@ -35,22 +35,26 @@ func (s *Server) PeerUp(p gossip.Peer) {
 	s.loop.enqueue(node.PeerUp{Peer: p}, 0)
 }
 
-// PeerDown implements transport.Inbox.
-func (s *Server) PeerDown(id store.NodeID) {
-	s.largeValues.takeGroup(id) // the node requests those chunks again
-	s.loop.enqueue(node.PeerDown{ID: id}, 0)
-}
+// PeerDown implements transport.Inbox. Chunks of the peer that await their sync are reported later.
+// The node ignores them while the peer is down, and requests them again.
+func (s *Server) PeerDown(id store.NodeID) { s.loop.enqueue(node.PeerDown{ID: id}, 0) }
 
 // Receive implements transport.Inbox. It blocks while the inbox is full.
+//
+// A gossip.Mark overtakes the chunks that await their sync. Its sender would otherwise take a slow
+// disk for a queue on the link, and shrink its window until few chunks share a sync.
 func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
-	if !gossip.IsBulk(m) {
-		s.loop.enqueue(node.Received{From: from, Message: m}, size)
+	if c, ok := m.(*gossip.Chunk); ok {
+		s.largeValues.receive(s.life.stopped, from, c)
 		return
 	}
-	for _, m := range s.largeValues.receive(from, m) {
-		s.loop.enqueue(node.Received{From: from, Message: m}, bulkReportBytes)
-	}
+	s.loop.enqueue(node.Received{From: from, Message: m}, size)
 }
 
-// bulkReportBytes is the size that the inbox assumes for a mark, or for a chunk without its data.
-const bulkReportBytes = 128
+// reportChunks passes synced chunks on to the node until it stops.
+func (s *Server) reportChunks() {
+	s.largeValues.reportSynced(s.life.stopped, func(r node.Received) { s.loop.enqueue(r, chunkReportBytes) })
+}
+
+// chunkReportBytes is the size that the inbox assumes for a chunk without its data.
+const chunkReportBytes = 128
