@@ -168,10 +168,11 @@ func newChunkReceiver(t *testing.T) (r *chunkReceiver, u, v store.Upload) {
 	return r, u, v
 }
 
-// fetch requests and receives chunk i of u.
+// fetch requests and receives chunk i of u, and a mark.
 func (r *chunkReceiver) fetch(u store.Upload, i int) *gossip.Chunk {
 	c := requestChunk(r.largeValues, u, i)
 	r.receive(r.t.Context(), "a", c)
+	r.requestSync()
 	synctest.Wait()
 	return c
 }
@@ -254,6 +255,21 @@ func TestUploadThatIsDroppedDuringItsSync(t *testing.T) {
 		requestChunk(r.largeValues, v, 0)
 		r.endSync(v, nil)
 		r.wantReported("after a drop and a new request", c)
+	})
+}
+
+func TestChunksWaitForAMarkUpToALimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, u, _ := newChunkReceiver(t)
+		close(r.results[u])
+		var chunks []*gossip.Chunk
+		for i := range gossip.MaxPieces {
+			r.wantReported("below the limit")
+			chunks = append(chunks, requestChunk(r.largeValues, u, i))
+			r.receive(t.Context(), "a", chunks[i])
+			synctest.Wait()
+		}
+		r.wantReported("at the limit", chunks...)
 	})
 }
 

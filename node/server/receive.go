@@ -48,6 +48,9 @@ func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
 		s.largeValues.receive(s.life.stopped, from, c)
 		return
 	}
+	if gossip.IsBulk(m) {
+		s.largeValues.requestSync()
+	}
 	s.loop.enqueue(node.Received{From: from, Message: m}, size)
 }
 
