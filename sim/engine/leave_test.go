@@ -60,7 +60,9 @@ func drainTime(t *testing.T, cfg sim.Config, at time.Duration) time.Duration {
 }
 
 // Two other regions grow from one node to five, and each new grantor takes an epoch. The drain must
-// wait once for the grants from before such an epoch to expire, but not again for each of them.
+// wait once for the grants from before such an epoch to expire, but not again for each of them. It
+// waits a second time if its first ballot fails, because a member that has just joined cannot
+// answer yet.
 func TestDrainWhileOtherRegionsGrow(t *testing.T) {
 	const joinAt, leaveAt, limit = 8 * time.Second, 10 * time.Second, 5 * time.Second
 	seeds := uint64(40)
@@ -81,14 +83,17 @@ func TestDrainWhileOtherRegionsGrow(t *testing.T) {
 	t.Logf("the median drain takes %v, and the slowest %v", times[len(times)/2], slices.Max(times))
 }
 
-// The member with the lowest ID cannot hear the request, so another one must start the ballot.
+// Machine 1 would normally start the ballot, but either cannot hear the request or cannot ask all
+// members for their promises.
 func TestDrainBesideABrokenLink(t *testing.T) {
-	const leaveAt, limit = 12 * time.Second, time.Second
-	cfg := clusterOf(1, 2*leaveAt, 4)
-	cfg.Start = sim.StartAsMembers
-	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetPartition{}, At: time.Second, For: cfg.For, Groups: [][]int{{0}, {1}}}}
-	if took := drainTime(t, cfg, leaveAt); took > limit {
-		t.Errorf("the drain takes %v, want at most %v", took, limit)
+	const leaveAt = 12 * time.Second
+	for peer, limit := range map[int]time.Duration{0: time.Second, 3: 11 * time.Second} {
+		cfg := clusterOf(1, 2*leaveAt, 4)
+		cfg.Start = sim.StartAsMembers
+		cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetPartition{}, At: time.Second, For: cfg.For, Groups: [][]int{{1}, {peer}}}}
+		if took := drainTime(t, cfg, leaveAt); took > limit {
+			t.Errorf("without the link to machine %d, the drain takes %v, want at most %v", peer, took, limit)
+		}
 	}
 }
 

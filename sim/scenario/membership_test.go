@@ -42,7 +42,7 @@ name: level-all-without-a-lease
 topology: {regions: [{id: us-east, nodes: 4}]}
 time: {formed: true, run: 25s}
 workload: {write: all, sessions: 60, arrival: {rate: 8/s}, mix: {put: 100%}}
-assert: [{always: contract}, {expect: availability, on: us-east-1, after: 15s, ge: 90%}]
+assert: [{always: contract}, {expect: availability, on: us-east-1, after: 15s, ge: 100%}]
 faults:
   - {at: 2s, do: net.delay, by: 400ms, on: us-east-1}
 `
@@ -54,6 +54,21 @@ faults:
 	} {
 		t.Run(name, func(t *testing.T) { mustHold(t, head+faults) })
 	}
+}
+
+// A drain cannot finish while another member's disk is stalled, but an admission needs only a
+// majority.
+func TestJoinBesideAStuckDrain(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: join-beside-a-stuck-drain
+topology: {regions: [{id: us-east, nodes: 5}, {id: eu-west, nodes: 5}, {id: ap-northeast, nodes: 5}]}
+time: {run: 30s}
+workload: {sessions: 30, arrival: {rate: 30/s}, mix: {get: 98%, put: 2%}}
+faults:
+  - {at: 19s, do: disk.stall, on: eu-west-2}
+  - {at: 20s, do: member.leave, on: us-east-3}
+  - {at: 22s, do: member.join, on: eu-west-5}
+assert: [{always: contract}, {expect: ready, on: eu-west-5, le: 27s}]`)
 }
 
 // A new node with a correct clock first reaches a fenced member that has restarted. If that member
