@@ -13,7 +13,8 @@ import (
 // and one that reaches a grantor which has missed the removal even gets new ones. But the removed
 // nodes cannot grant each other leases without a member (see membership/grantors.go), and a member
 // that knows of a removal grants none to that node. Once all members have said that they know, this
-// node therefore waits for as long as a grantor would for a lease that it has just granted.
+// node therefore waits for as long as a grantor would for a lease that it has just granted. A
+// region that was removed as a whole does go on by itself, but has no guarantee.
 //
 // That needs no lease of this node, so a node that is too far from its region to get one still
 // reaches the level `all`.
