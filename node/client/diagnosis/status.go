@@ -159,8 +159,12 @@ func explainLate(s *client.Status) string {
 // advice. That excludes a node of another cluster, one that a recovery has stopped, and one that
 // does not know of its own removal.
 func (n NodeStatus) knowsCluster() bool {
-	return n.Status != nil && !n.Foreign && !n.Removed && !n.hasYielded()
+	return n.Status != nil && !n.Foreign && !n.Removed && !n.hasLeft() && !n.hasYielded()
 }
+
+// hasLeft reports whether n knows that it is no longer a member, and keeps running. It gets no more
+// writes, which is no fault of the cluster.
+func (n NodeStatus) hasLeft() bool { return n.Status != nil && conditionOf(*n.Status) == Left }
 
 // hasYielded reports whether a recovery has replaced the cluster of n, which has therefore stopped
 // serving.

@@ -35,7 +35,7 @@ func (c Status) timeliness() (Timeliness, string) {
 	var first *client.Freshness // status of the node that exceeded the bound first
 	var worst float64           // age of the oldest write that a node may lack
 	for _, n := range c.Nodes {
-		if n.Foreign || n.Removed {
+		if n.Foreign || n.Removed || n.hasLeft() {
 			continue
 		}
 		if n.Status == nil {
