@@ -286,6 +286,7 @@ func TestUnsyncedChunksAreBounded(t *testing.T) {
 		go func() {
 			r.receive(t.Context(), "a", excess)
 			received.Store(true)
+			r.requestSync() // its mark
 		}()
 		synctest.Wait()
 		if received.Load() {
