@@ -16,6 +16,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/store"
 	"hearsay/store/memstore"
 )
@@ -200,7 +201,7 @@ func (r *chunkReceiver) wantReported(when string, chunks ...*gossip.Chunk) {
 }
 
 func TestChunksThatArriveDuringASyncShareTheNext(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, u, v := newChunkReceiver(t)
 		first := r.fetch(u, 0)
 		probe := &gossip.Chunk{Piece: gossip.Piece{Upload: u}, Missing: true}
@@ -220,7 +221,7 @@ func TestChunksThatArriveDuringASyncShareTheNext(t *testing.T) {
 }
 
 func TestFailedSyncLosesOnlyTheChunksOfItsUpload(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, u, v := newChunkReceiver(t)
 		first := r.fetch(v, 0)
 		r.fetch(u, 0)
@@ -239,7 +240,7 @@ func TestFailedSyncLosesOnlyTheChunksOfItsUpload(t *testing.T) {
 }
 
 func TestUploadThatIsDroppedDuringItsSync(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, u, v := newChunkReceiver(t)
 		r.fetch(u, 0)
 		r.drop([]store.Upload{u})
@@ -259,7 +260,7 @@ func TestUploadThatIsDroppedDuringItsSync(t *testing.T) {
 }
 
 func TestChunksWaitForAMarkUpToALimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, u, _ := newChunkReceiver(t)
 		close(r.results[u])
 		var chunks []*gossip.Chunk
@@ -275,7 +276,7 @@ func TestChunksWaitForAMarkUpToALimit(t *testing.T) {
 
 // The connections of peers wait for room, and no chunk is lost.
 func TestUnsyncedChunksAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, u, _ := newChunkReceiver(t)
 		var chunks []*gossip.Chunk
 		for i := range 1 + maxUnsynced { // the first one is being synced

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/internal/budget"
@@ -71,7 +72,7 @@ func TestLargeValuesAreSyncedTogether(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				disk := &slowStaging{Staging: apitest.New(t).Staging(), resume: make(chan struct{})}
 				written := make(chan error)
 				go func() { written <- write(t.Context(), api.NewUploads(disk)) }()
@@ -91,7 +92,7 @@ func TestLargeValuesAreSyncedTogether(t *testing.T) {
 func TestUploadStopsWaitingWhenItsClientLeaves(t *testing.T) {
 	for name, slowWrites := range map[string]bool{"to be written": true, "to be synced": false} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				b := apitest.New(t)
 				disk := &slowStaging{Staging: b.Staging(), slowWrites: slowWrites, resume: make(chan struct{})}
 				u := api.NewUploads(disk)
@@ -159,7 +160,7 @@ func TestUploadsThatPileUpKeepNoReadsOut(t *testing.T) {
 		{name: "three times as many", perSecond: 100, seconds: 10, wantYields: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				b := budget.New(budget.Limits{Conns: 1024, OverdueAfter: 2 * time.Second}, zap.NewNop())
 				u := api.NewUploads(timedStaging{Staging: apitest.New(t).Staging(), syncTime: time.Second})
 				var yields, refusals atomic.Int64
