@@ -5,33 +5,38 @@ import (
 	"testing"
 )
 
-// A removed node serves `region` reads for as long as it has a lease. In each case Ann's write at
-// level all must succeed, and the removed node us-east-1 must not then give Bob an older value as
-// `region`.
+// A removed node serves `region` reads for as long as it has a lease. Ann's writes at level all
+// must succeed, and the removed node us-east-1 must not then give Bob an older value as `region`.
 func TestLevelAllWaitsForTheLeaseOfARemovedNode(t *testing.T) {
 	const head = `scenario: v1
 name: removed-node-has-a-lease
 topology: {regions: [{id: us-east, nodes: 3}]}
 time: {formed: true, run: 20s}
-script:
-  steps:
-    - {at: WHEN, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
-    - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}
 assert: [{always: contract}, {expect: event.write_unconfirmed, le: 0}]
 `
-	for name, tt := range map[string]struct{ when, faults string }{
-		"it is cut off, and uses its last lease": {when: "1.1s", faults: `faults:
+	t.Run("it is cut off, and uses its last lease", func(t *testing.T) {
+		mustHold(t, head+`faults:
   - {at: 1s, for: 2s, do: net.isolate, on: us-east-1}
-  - {at: 1.05s, do: member.forget, on: us-east-1, by: us-east-3}`},
-		// The writer first gets a lease without the removed node, which proves nothing about later.
-		"a grantor misses the epoch for seconds, and gives it new leases": {when: "8s", faults: `faults:
-  - {at: 1s, for: 11s, do: net.epoch_loss, p: 100%, link: "us-east-2 -> all"}
-  - {at: 1s, for: 3s, do: net.isolate, on: us-east-1}
-  - {at: 1s, for: 14s, do: net.partition, groups: [us-east-1, us-east-2]}
-  - {at: 1.05s, do: member.forget, on: us-east-1, by: us-east-2}`},
-	} {
-		t.Run(name, func(t *testing.T) { mustHold(t, strings.Replace(head, "WHEN", tt.when, 1)+tt.faults) })
-	}
+  - {at: 1.05s, do: member.forget, on: us-east-1, by: us-east-3}
+script:
+  steps:
+    - {at: 1.1s, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
+    - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}`)
+	})
+	// The first write lets more than a lease pass. The grantor passes writes on to the removed
+	// node, so only a write that is acknowledged at once can be missed.
+	t.Run("a grantor misses the epoch for seconds, and gives it new leases", func(t *testing.T) {
+		mustHold(t, head+`faults:
+  - {at: 2s, for: 10s, do: net.epoch_loss, p: 100%, link: "all -> us-east-1"}
+  - {at: 2s, for: 10s, do: net.epoch_loss, p: 100%, link: "all -> us-east-3"}
+  - {at: 2s, for: 14s, do: net.partition, groups: [us-east-1, us-east-2]}
+  - {at: 2.05s, do: member.forget, on: us-east-1, by: us-east-2}
+script:
+  steps:
+    - {at: 3s, who: Cem, do: put, key: other, value: old, node: us-east-2, model: all}
+    - {at: 11s, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
+    - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}`)
+	})
 }
 
 // A node that is too far from its region gets no lease. Its writes still reach the level all, even
