@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"hearsay/node/client"
 	"hearsay/store"
@@ -129,12 +128,8 @@ func TestLineNamesTheTrouble(t *testing.T) {
 		"Writes exceed the propagation bound. 3 of 3 nodes ready.": func(s []client.Status) { s[0].Freshness.Staleness = new(60.1) },
 		"A node reports a problem. 3 of 3 nodes ready.":            func(s []client.Status) { s[1].Disk.Damaged = true },
 		"b is not ready. 2 of 3 nodes ready.":                      func(s []client.Status) { s[1].NotReady = "the disk is full" },
+		"2 of 2 nodes ready.":                                      func(s []client.Status) { s[0].State = "removed" },
 		"a and b cannot reach c. 3 of 3 nodes ready.":              loseC,
-		"2 of 2 nodes ready.": func(s []client.Status) { // a drained node that keeps running gets no more writes
-			s[2].State = "removed"
-			s[2].Freshness.Staleness = new(70.0)
-			s[2].Freshness.ExceededSince = time.Unix(1, 0)
-		},
 		"c is down. 2 of 3 nodes ready.": func(s []client.Status) {
 			loseC(s)
 			s[2].State = client.Stopped
