@@ -395,3 +395,36 @@ func TestEveryStepHasAName(t *testing.T) {
 		}
 	}
 }
+
+// A node that has proposed a newcomer holds back the resolved timestamp, so ballots for a change of
+// grantors come to nothing and are repeated. They must not keep that node from trying again.
+func TestInterruptedAdmissionIsRepeated(t *testing.T) {
+	cfg := membership.DefaultConfig()
+	a := newNodeA(cfg, membership.HardState{Epoch: epochOf(1, "a", "a", "b", "c")})
+	peers := func() []store.NodeID { return []store.NodeID{"b", "c", "new"} }
+	now := time.Second
+	round := uint64(1)
+	interrupt := func() {
+		round++
+		a.Receive(now, "c", &membership.Message{Step: membership.Prepare, Number: 2, Ballot: membership.Ballot{Round: round, Node: "c"}})
+	}
+	hasSent := func(step membership.Step) bool {
+		return slices.ContainsFunc(a.TakeMessages(), func(env membership.Envelope) bool { return env.Message.Step == step })
+	}
+
+	a.Receive(now, "new", &membership.Message{Step: membership.JoinRequest})
+	a.Tick(now, peers)
+	interrupt()
+	a.Receive(now, "b", &membership.Message{Step: membership.Promise, Number: 2, Ballot: membership.Ballot{Round: 1, Node: "a"}})
+	if !hasSent(membership.Accept) {
+		t.Fatal("the newcomer was not proposed")
+	}
+
+	for end := now + 2*cfg.RetryTimeout; now <= end; now += cfg.RetryTimeout / 4 {
+		interrupt()
+		a.Tick(now, peers)
+	}
+	if !hasSent(membership.Prepare) {
+		t.Errorf("no new ballot within %v", 2*cfg.RetryTimeout)
+	}
+}
