@@ -15,6 +15,7 @@ import (
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/proxy"
 	"hearsay/node"
+	"hearsay/node/kv"
 	"hearsay/node/server/chaos"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
@@ -211,7 +212,7 @@ func (r *run) applicationResult() *application.Result {
 	result := recording.Result
 	result.Command = command.Line{Args: r.app.Args}.String()
 	ended := r.app.ended.Sub(r.client.start)
-	v := r.app.verdict(r.cfg, ended, recording.Exposure)
+	v := r.app.verdict(r.cfg, ended, recording)
 	if r.interrupted && r.app.stopped {
 		v = uncheckedVerdict(wasInterrupted)
 	}
@@ -253,9 +254,20 @@ func uncheckedVerdict(format string, args ...any) verdict {
 	return verdict{unchecked: true, message: fmt.Sprintf(format, args...)}
 }
 
+// refusedVerdict is the verdict on a command none of whose reads or writes succeeded. Load
+// generators such as k6 exit with 0 whatever the responses are.
+func refusedVerdict(requests string, refusal *kv.Error) verdict {
+	remedy := "correct its requests"
+	if refusal.Code == kv.CodeNamespaceNotFound {
+		remedy = "have it use the namespace in $HEARSAY_NAMESPACE_ID"
+	}
+	return uncheckedVerdict("none of its %s succeeded, and a node refused one with %d (%s); %s", requests, refusal.Status, refusal.Reason, remedy)
+}
+
 // verdict judges the command under the faults of cfg. ended is the time of the run at which it
 // ended.
-func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure proxy.Exposure) verdict {
+func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, recording proxy.Recording) verdict {
+	exposure := recording.Exposure
 	exit, exited := errors.AsType[*exec.ExitError](a.err)
 	isMissed := func(f sim.Fault) bool { return ended < f.At && f.At < cfg.For }
 	switch {
@@ -273,6 +285,10 @@ func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure p
 		return uncheckedVerdict("it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS")
 	case exposure == proxy.NoKeys:
 		return uncheckedVerdict("none of its requests read or wrote a key; have it use the namespace in $HEARSAY_NAMESPACE_ID")
+	case recording.RefusedWrite != nil:
+		return refusedVerdict("writes", recording.RefusedWrite)
+	case recording.RefusedRead != nil:
+		return refusedVerdict("reads", recording.RefusedRead)
 	case len(cfg.Faults) == 0: // there was no fault to meet
 	case slices.ContainsFunc(cfg.Faults, isMissed):
 		after := (ended - cfg.Warmup).Round(time.Millisecond)

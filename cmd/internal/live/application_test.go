@@ -7,6 +7,7 @@ import (
 
 	"hearsay/cmd/internal/proxy"
 	"hearsay/node/fault"
+	"hearsay/node/kv"
 	"hearsay/sim"
 )
 
@@ -29,7 +30,7 @@ func TestCommandMustMeetAFault(t *testing.T) {
 		{"outlasts its grace", proxy.MetFault, 30, true, "failed: it was still running"},
 	} {
 		app := &applicationRun{Application: &Application{}, stopped: tt.stopped}
-		v := app.verdict(cfg, tt.ended, tt.exposure)
+		v := app.verdict(cfg, tt.ended, proxy.Recording{Exposure: tt.exposure})
 		got := "failed: " + v.message
 		if v.passed {
 			got = "passed"
@@ -38,6 +39,19 @@ func TestCommandMustMeetAFault(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, tt.want) {
 			t.Errorf("%s: the verdict is %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestRefusedRequestsAreNoEvidence(t *testing.T) {
+	for want, recording := range map[string]proxy.Recording{
+		"$HEARSAY_NAMESPACE_ID": {RefusedRead: &kv.Error{Status: 404, Code: kv.CodeNamespaceNotFound}},
+		"400 (at least 60)":     {RefusedWrite: &kv.Error{Status: 400, Reason: "at least 60"}},
+	} {
+		recording.Exposure = proxy.MetFault
+		app := &applicationRun{Application: &Application{}}
+		if v := app.verdict(sim.Config{}, 0, recording); !v.unchecked || !strings.Contains(v.message, want) {
+			t.Errorf("the verdict is %+v, want not checked with %q", v, want)
 		}
 	}
 }

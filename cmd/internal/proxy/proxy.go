@@ -251,6 +251,9 @@ func (e *exchange) end(outcome consistency.Outcome, err error) {
 	if e.number < uint64(len(p.requests)) {
 		p.requests[e.number] = e.call
 		p.room -= len(e.call.Refusal)
+		if e.call.invalid != nil {
+			p.room -= len(e.call.invalid.Reason)
+		}
 	}
 }
 
@@ -281,6 +284,9 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	case !sent:
 		e.end(consistency.Fail, errNotSent(err))
 	case refusal != nil && refusal.Status < http.StatusInternalServerError:
+		if refusal.Status != http.StatusTooManyRequests {
+			e.call.invalid = &kv.Error{Status: refusal.Status, Code: refusal.Code, Reason: fmt.Sprintf("%.*s", maxError, refusal.Reason)}
+		}
 		e.end(consistency.Fail, errors.New(refusal.Reason))
 	case refusal != nil:
 		e.end(unanswered(e.call.Kind), errors.New(refusal.Reason))

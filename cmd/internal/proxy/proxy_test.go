@@ -431,3 +431,22 @@ func TestProxyRefusesWebPages(t *testing.T) {
 		t.Errorf("%d requests were recorded, want only the accepted one", len(recorded))
 	}
 }
+
+func TestRefusalCountsUntilARequestOfItsKindSucceeds(t *testing.T) {
+	f := start(t, 0)
+	recording := func() Recording {
+		h := &consistency.History{}
+		h.Node("a", "r")
+		h.Node("b", "r")
+		return f.Recording(h)
+	}
+	f.must("GET", "/absent", "")
+	f.must("PUT", "/k?expiration_ttl=1", "1")
+	if r := recording(); r.RefusedRead != nil || r.RefusedWrite == nil || !strings.Contains(r.RefusedWrite.Reason, "60") {
+		t.Errorf("the refused read is %v and the write %v, want only a write with the lowest TTL", r.RefusedRead, r.RefusedWrite)
+	}
+	f.must("PUT", "/k", "1")
+	if r := recording(); r.RefusedWrite != nil {
+		t.Errorf("after a valid write, the refused write is %v, want none", r.RefusedWrite)
+	}
+}

@@ -1,10 +1,12 @@
 package proxy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
+	"hearsay/node/kv"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/application"
 	"hearsay/store"
@@ -21,6 +23,8 @@ type request struct {
 	// global says that the request may depend on all regions, because it waits for them or its node
 	// could not serve it.
 	global bool
+	// invalid is the refusal of a request that could not have succeeded without faults either.
+	invalid *kv.Error
 }
 
 // A target is what a request reads or writes. Only the response for one key has a version, so the
@@ -43,6 +47,9 @@ type Recording struct {
 	Own []consistency.Op
 	// Exposure is the greatest of any request.
 	Exposure Exposure
+	// RefusedWrite is the first refusal of a write as invalid, provided that no write succeeded.
+	// RefusedRead is the same for reads.
+	RefusedWrite, RefusedRead *kv.Error
 }
 
 // Recording adds the operations so far to h, which must have a node for each machine, and checks
@@ -51,6 +58,8 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 	requests, omitted := p.recorded()
 	result := &application.Result{Requests: len(requests), Faults: map[string]int{}, History: h, Start: p.cfg.FirstAt}
 	all := Recording{Result: result, Exposure: p.exposure(requests, omitted)}
+	all.RefusedWrite = onlyRefused(requests, consistency.Put, consistency.Delete)
+	all.RefusedRead = onlyRefused(requests, consistency.Get, consistency.List)
 	note := func(n int, which string) {
 		if n > 0 {
 			result.Notes = append(result.Notes, fmt.Sprintf("requests that %s: %d", which, n))
@@ -85,6 +94,21 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 	result.Sessions = sessions
 	result.Check()
 	return all
+}
+
+// onlyRefused returns the first refusal of an invalid request of the given kinds, unless another
+// such request succeeded at its node.
+func onlyRefused(requests []request, kinds ...consistency.Kind) (first *kv.Error) {
+	for _, r := range requests {
+		if r.target == noKey || !slices.Contains(kinds, r.Kind) {
+			continue
+		}
+		if r.Outcome == consistency.OK || r.hasVersion() {
+			return nil
+		}
+		first = cmp.Or(first, r.invalid)
+	}
+	return first
 }
 
 // A key identifies a key across namespaces. Without a name, it stands for the keys of a bulk
