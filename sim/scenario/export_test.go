@@ -7,3 +7,6 @@ func MetricNames() (names []string) {
 	}
 	return names
 }
+
+// SelectorWords has an example of each selector that is not the name of a place.
+var SelectorWords = selectorWords

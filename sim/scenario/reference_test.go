@@ -28,7 +28,7 @@ func TestExamplesOfTheReference(t *testing.T) {
 		{passage: `\| time \|.*`, example: code, scenario: cities + "time: {run: %s}"},
 		{passage: `\| fraction \|.*`, example: code, scenario: cities + "assert: [{expect: availability, ge: %s}]"},
 		{passage: `\| rate \|.*`, example: code, scenario: cities + "workload: {arrival: {rate: %s}}"},
-		{passage: `.minority., .*`, example: code, scenario: cities + `faults: [{do: proc.crash, for: 1s, on: "%s"}]`},
+		{passage: `.minority., .majority.*`, example: code, scenario: cities + `faults: [{do: proc.crash, for: 1s, on: "%s"}]`},
 		{passage: `\| .groups. \|.*`, example: "as in " + code, scenario: cities + "faults: [{do: net.partition, for: 1s, groups: %s}]"},
 		{passage: `(?s).*`, example: "`(.expect: drain_ratio.*?)`", scenario: cities + "assert: [%s]"},
 	} {
