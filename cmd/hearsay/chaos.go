@@ -31,6 +31,7 @@ Otherwise it must list the admin ports of all nodes.`,
 		Example: `  hearsay chaos net.isolate ap-northeast --for 30s
   hearsay chaos partition us-east,eu-west ap-northeast,ap-south,sa-east
   hearsay chaos net.loss us-east eu-west --p 20%
+  hearsay chaos delay all --by 200ms
   hearsay chaos proc.crash eu-west-1
   hearsay chaos list
   hearsay chaos heal`,
@@ -78,12 +79,16 @@ func describeFault(spec fault.Spec) *cobra.Command {
 		Long:    kind.Summary + ".\n\nNAME is a node or a region.",
 		Example: "  hearsay chaos " + kind.Name + " eu-west-1",
 	}
+	if !kind.IsNetwork() {
+		cmd.Long += ` "all" selects all nodes.`
+	}
 	if kind.Target == fault.Links {
 		cmd.Use += " [TO]"
 		cmd.Long = kind.Summary + `.
 
 NAME and TO are nodes or regions. With TO, the fault affects what NAME sends to TO. Without it,
-the fault affects the traffic between NAME and all other nodes, in both directions.`
+the fault affects the traffic between NAME and all other nodes, in both directions. "all"
+alone selects all links.`
 		cmd.Example = "  hearsay chaos " + kind.Name + " us-east eu-west"
 	}
 	if kind.Target == fault.Groups {
@@ -142,6 +147,9 @@ func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
 			return usageError("%w", err)
 		}
 
+		if slices.Equal(f.On, []string{everything}) {
+			f.On = selectAll(cmd.Context(), ports, kind)
+		}
 		if err := checkPlaces(cmd, ports, f.Names()); err != nil {
 			return err
 		}
@@ -159,6 +167,22 @@ func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
 		return printFaults(cmd, ports)
 	}
 	return cmd
+}
+
+// everything is the argument that stands for all nodes, links or faults.
+const everything = "all"
+
+// selectAll returns the Fault.On for the argument "all".
+func selectAll(ctx context.Context, ports *address, kind fault.Kind) []string {
+	nodes, regions := listPlaces(ctx, ports)
+	switch {
+	case slices.Contains(nodes, everything), slices.Contains(regions, everything): // it is a name
+	case kind.Target == fault.Links:
+		return nil // a fault without names affects all links
+	case !kind.IsNetwork() && regions != nil:
+		return regions
+	}
+	return []string{everything}
 }
 
 // parseGroups splits each argument of a partition into the names of its nodes and regions.
@@ -215,6 +239,9 @@ func newChaosHeal(ports *address) *cobra.Command {
 		return ids
 	}))
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
+		if slices.Equal(ids, []string{everything}) {
+			ids = nil
+		}
 		list, responded, err := listFaults(cmd, ports)
 		if err != nil {
 			return err

@@ -51,3 +51,16 @@ func TestChaosRulesIsList(t *testing.T) {
 		t.Errorf("chaos rules prints %q, want the empty list of faults", out)
 	}
 }
+
+func TestChaosOnAll(t *testing.T) {
+	t.Setenv("HEARSAY_ADMIN", startDev(t, 2, 1).URL())
+	for _, tt := range []struct{ command, want string }{
+		{"chaos delay all --by 10ms", "all links"},
+		{"chaos clock.step all --by 10ms", "on eu-west, us-east"},
+		{"chaos heal all", "Healed 2 faults"},
+	} {
+		if out := must(t, strings.Fields(tt.command)...); !strings.Contains(out, tt.want) {
+			t.Errorf("%s prints %q, want %q", tt.command, out, tt.want)
+		}
+	}
+}

@@ -14,7 +14,7 @@ doc: >
 vary: {partition: [0s, 5s, 10s]}
 
 # Each variant runs with this many seeds. More seeds give narrower confidence intervals.
-seeds: {count: 3}
+seeds: 3
 
 # The time limit for the nodes to converge after the run. The run itself is as long as this file
 # needs, and at least 30s, unless you add a length such as run: 1m.
@@ -34,8 +34,8 @@ topology:
 
 workload:
   sessions: 90 # each sends one request at a time
-  arrival: {rate: 100/s}
-  keys: {count: 100}
+  arrival: 100/s
+  keys: 100
   mix: {get: 70%, put: 25%, delete: 5%}
   session: {bookmark: read-your-writes} # clients pass their bookmark along; with none, they may miss their own writes
 
@@ -48,4 +48,4 @@ assert:
   - {always: no_lost_acked_write}
   - {expect: availability, ge: 99%}
   - {measure: stale_reads}
-  - {measure: staleness, quantile: [90%, 99%]}
+  - {measure: staleness, quantile: [p90, p99]}

@@ -115,6 +115,8 @@ func (u Unit) Parse(text string) (int64, bool) {
 	case UnitDuration:
 		d, err := time.ParseDuration(text)
 		return int64(d), err == nil
+	case UnitBandwidth:
+		text = strings.NewReplacer("bit/s", "bit", "bps", "bit").Replace(text)
 	}
 	for _, s := range u.info().suffixes {
 		number, ok := strings.CutSuffix(text, s.text)

@@ -71,9 +71,9 @@ func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) 
 	case w.ClosedLoop:
 		add("pauses of about %v", defaultThinkTime)
 	case w.Counter:
-		add("%d increments a second", defaultRate/thousand)
+		add("%d increments a second", defaultRate/perSecond)
 	default:
-		add("%d requests a second", defaultRate/thousand)
+		add("%d requests a second", defaultRate/perSecond)
 	}
 	if s.Keys.Count == nil {
 		add("%d keys", w.Keys)

@@ -275,8 +275,8 @@ func TestErrors(t *testing.T) {
 		want: "7:18: workload.mix takes no read",
 	}, {
 		name: "a value instead of fields",
-		text: small + "workload: {keys: 10}\n",
-		want: "7:18: workload.keys is 10, want fields: count, popularity or preload",
+		text: small + "workload: {mix: 10}\n",
+		want: "7:17: workload.mix is 10, want fields: get, put, delete or list",
 	}, {
 		name: "only weights of zero",
 		text: small + "workload: {weights: {a: 0}}\n",

@@ -87,8 +87,8 @@ func cityID(name string) string {
 // and for a name that two cities share.
 var airports = map[string]string{"new-york": "ewr", "nyc": "ewr", "lon": "lhr", "san-jose": "sjc"}
 
-// placeNamed returns the place of a region whose id is a region of `hearsay dev`, an airport code
-// or a city. The code of the result is always id.
+// placeNamed returns the place of a region whose id is an airport code, a city, or a region of
+// `hearsay dev` by its name, its label or its name at AWS. The code of the result is always id.
 func placeNamed(id string) (place, bool) {
 	region, _ := latency.Lookup(id)
 	name := cmp.Or(strings.ToLower(region.Airport), airports[id], id)
@@ -96,6 +96,13 @@ func placeNamed(id string) (place, bool) {
 		if p.code == name || p.city == name {
 			p.code = id
 			return p, true
+		}
+	}
+	for _, known := range latency.Regions() {
+		if region, _ := latency.Lookup(known); id == region.AWS || id == strings.ToLower(region.Label) {
+			p, ok := placeNamed(known)
+			p.code = id
+			return p, ok
 		}
 	}
 	return place{code: id}, false
@@ -118,7 +125,7 @@ var measuredAtlas = sync.OnceValue(func() atlas {
 	return newAtlas(measured)
 })
 
-// placeNames returns the ids that placeNamed knows, except for airport codes.
+// placeNames returns the cities and the regions of `hearsay dev`.
 func placeNames() []string {
 	names := slices.AppendSeq(latency.Regions(), maps.Keys(airports))
 	slices.Sort(names)
@@ -129,14 +136,8 @@ func placeNames() []string {
 }
 
 // suggestPlace returns the end of an error message about an unknown id, or "". For a region of AWS,
-// the most similar name may be far away: ap-southeast-1 is Singapore, but ap-southeast is Sydney.
+// the most similar name may be far away: ap-southeast-3 is Jakarta, but ap-southeast is Sydney.
 func suggestPlace(id string) string {
-	for _, name := range latency.Regions() {
-		region, _ := latency.Lookup(name)
-		if region.AWS == id {
-			return ", did you mean " + name + "?"
-		}
-	}
 	if strings.ContainsAny(id, "0123456789") {
 		return "" // probably another region of a cloud
 	}

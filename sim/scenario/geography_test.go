@@ -36,6 +36,7 @@ func TestClosestAgreesWithDistances(t *testing.T) {
 func TestPlaceNamed(t *testing.T) {
 	for id, airport := range map[string]string{
 		"sao-paulo": "gru", "montreal": "yul", "dusseldorf": "dus", "chisinau": "kiv", "cacador": "cfc", "tokyo": "nrt", "san-jose": "sjc",
+		"ap-southeast-1": "sin", "ap-southeast-2": "syd", "us-west-2": "pdx", "virginia": "iad", "ireland": "dub",
 	} {
 		got, ok := placeNamed(id)
 		want, _ := placeNamed(airport)
@@ -48,8 +49,6 @@ func TestPlaceNamed(t *testing.T) {
 
 func TestSuggestedPlaceIsTheSameCity(t *testing.T) {
 	for id, want := range map[string]string{
-		"ap-southeast-1": "ap-southeast-sg?",
-		"ap-southeast-2": "ap-southeast?",
 		"ap-southeast-3": "", // Jakarta
 		"singapur":       "singapore?",
 	} {

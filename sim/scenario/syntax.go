@@ -107,10 +107,29 @@ func syntaxError(err error, source string) *Error {
 // The random values in a scenario are derived from their paths, so changing this list changes runs.
 var numbered = []string{"topology.regions", "script.steps", "faults", "swarm.plan", "assert"}
 
+// mainFields names, by the path of a mapping, the field for which a single value stands. For
+// example, "seeds: 5" is short for "seeds: {count: 5}".
+var mainFields = map[string]string{
+	"seeds":                "count",
+	"time":                 "run",
+	"network.bandwidth":    "inter_region",
+	"network.intra_region": "p50",
+	"network.loss":         "p",
+	"workload.arrival":     "rate",
+	"workload.keys":        "count",
+	"workload.roam":        "every",
+	"workload.values":      "bytes",
+}
+
 // prepare returns n ready for decoding, and gives each node its path, such as faults[0].on.
 func (r *reader) prepare(n ast.Node, path string) ast.Node {
 	if n.Type() == ast.NullType { // a field without a value must be reported as an error
 		n = ast.Mapping(n.GetToken(), true)
+	}
+	if _, isScalar := n.(ast.ScalarNode); isScalar && mainFields[path] != "" {
+		name := mainFields[path]
+		key := token.String(name, name, n.GetToken().Position)
+		n = ast.Mapping(key, true, ast.MappingValue(key, ast.String(key), n))
 	}
 	if n.Type() != ast.SequenceType && slices.Contains(numbered, path) {
 		path += "[0]"

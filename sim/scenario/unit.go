@@ -61,33 +61,64 @@ var (
 	// millionths is the unit of fractions.
 	millionths = scaled("a fraction like 0.5%", suffix{name: "%", factor: 1e4}, suffix{name: "", factor: 1e6}).called("fraction")
 
+	// quantiles reads a fraction in millionths, or the name that quantileName gives it.
+	quantiles = unit{
+		want:  "a quantile like p50, 99.9% or max",
+		plain: millionths.plain,
+		read: func(text string) (int64, error) {
+			if text == "max" {
+				return million, nil
+			}
+			if percent, ok := strings.CutPrefix(text, "p"); ok {
+				text = percent + "%"
+			}
+			return millionths.read(text)
+		},
+		write: millionths.write,
+	}
+
 	// size reads a size in bytes.
 	size = scaled("a size like 256KiB or 4kB",
 		suffix{name: "KiB", factor: 1 << 10},
 		suffix{name: "MiB", factor: 1 << 20},
 		suffix{name: "GiB", factor: 1 << 30},
 		suffix{name: "kB", factor: 1e3},
+		suffix{name: "KB", factor: 1e3},
 		suffix{name: "MB", factor: 1e6},
 		suffix{name: "B", factor: 1},
 		suffix{name: "", factor: 1},
 	).called("bytes")
 
 	// rate reads a bandwidth in bytes per second.
-	rate = scaled("a bandwidth like 100Mbit or 500kbit",
-		suffix{name: "Mbit", factor: 1e6 / 8},
-		suffix{name: "Kbit", factor: 1e3 / 8},
-		suffix{name: "kbit", factor: 1e3 / 8}, // as tc spells it
-		suffix{name: "Gbit", factor: 1e9 / 8},
-	)
+	rate = unit{
+		want: "a bandwidth like 100Mbit or 500kbit",
+		read: func(text string) (int64, error) {
+			if v, ok := fault.UnitBandwidth.Parse(text); ok {
+				return v, nil
+			}
+			return 0, strconv.ErrSyntax
+		},
+		write: fault.UnitBandwidth.Format,
+	}
 
-	// perSecond reads a rate in thousandths of events per second.
-	perSecond = scaled("a rate like 100/s", suffix{name: "/s", factor: 1e3}, suffix{name: "", factor: 1e3}).called("per second")
+	// frequency reads a rate of events.
+	frequency = scaled("a rate like 100/s or 5/min",
+		suffix{name: "/s", factor: perSecond},
+		suffix{name: "/min", factor: perMinute},
+		suffix{name: "", factor: perSecond},
+	).called("per second")
+)
+
+// A frequency counts thousandths of events per minute, so that 1/min is exact.
+const (
+	perMinute = thousand
+	perSecond = 60 * perMinute
 )
 
 // Magnitudes returns the sizes of values that are all numbers of one kind, such as durations or
 // fractions, in an arbitrary common unit. It returns nil for any other values.
 func Magnitudes(values []string) []float64 {
-	for _, u := range []unit{millionths, nanoseconds, size, rate, perSecond} {
+	for _, u := range []unit{millionths, nanoseconds, size, rate, frequency} {
 		var all []float64
 		for _, text := range values {
 			if v, err := u.read(text); err == nil {
