@@ -159,10 +159,10 @@ func checkTables(t *testing.T, tables []*report.Table, run *scenario.Run) {
 	metrics := tables[0].Rows
 	name := slices.Index(metrics[0], "metric")
 	value := slices.Index(metrics[0], "value")
-	if asked := "Time until a write is on every node, p99"; metrics[len(metrics)-1][name] != asked {
+	if asked := "Time until a write is on every node, p99"; metrics[1][name] != asked {
 		t.Errorf("%q is missing from %q", asked, metrics)
 	}
-	i := slices.IndexFunc(metrics, func(row []string) bool { return row[name] == "converged" })
+	i := slices.IndexFunc(metrics, func(row []string) bool { return row[name] == "Time to converge after the faults" })
 	if i < 0 {
 		t.Fatalf("the metric converged is missing from %q", metrics)
 	}

@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"fmt"
 	"regexp"
+
+	"hearsay/sim/scenario"
 )
 
 // A Table is one aspect of a report in tabular form. Except in the summary, each row starts with
@@ -54,6 +56,29 @@ func (t *Table) add(run *Run, fields ...any) {
 	t.Rows = append(t.Rows, row)
 }
 
+// addMetrics adds a row for each metric of run, under the title that it has in the summary.
+func (t *Table) addMetrics(run *Run) {
+	added := map[string]bool{}
+	add := func(label string, m scenario.Measurement) {
+		metric := Metric{Label: label, Part: m.Part}
+		if title := metric.Title(); m.Of > 0 && !added[title] {
+			added[title] = true
+			t.add(run, title, m.Value, m.Unit, m.Of, m.Missing, m.Censored)
+		}
+	}
+	for _, v := range run.Verdicts {
+		if v.Metric == "" || v.isOverTime() {
+			continue
+		}
+		for _, m := range v.Measurements {
+			add(v.Metric, m)
+		}
+	}
+	for _, m := range run.Measurements {
+		add(m.Description, m)
+	}
+}
+
 // Tables returns the data of all runs. Times are in seconds.
 func (r *Report) Tables() []*Table {
 	measurements := newTable("metrics", "metric", "value", "unit", "of", "missing", "censored")
@@ -62,17 +87,7 @@ func (r *Report) Tables() []*Table {
 	traffic := newTable("traffic", "class", "from", "to", "messages", "bytes")
 
 	for _, run := range r.Runs {
-		for _, m := range run.Measurements {
-			measurements.add(run, m.Name, m.Value, m.Unit, m.Of, m.Missing, m.Censored)
-		}
-		for _, v := range run.Verdicts {
-			for _, m := range v.Measurements {
-				if v.Metric != "" && m.Of > 0 && !v.isOverTime() {
-					asked := Metric{Label: v.Metric, Part: m.Part}
-					measurements.add(run, asked.Title(), m.Value, m.Unit, m.Of, m.Missing, m.Censored)
-				}
-			}
-		}
+		measurements.addMetrics(run)
 		for _, p := range run.Properties {
 			properties.add(run, p.Name, p.Violations, p.Checked)
 		}

@@ -44,6 +44,7 @@ func TestConvergedIsALowerBoundIfTheClientsStopFirst(t *testing.T) {
 		"{expect: converged, le: 30s}":       {"FAILS"},
 		"{expect: converged, ge: 30s}":       {"holds"},
 	})
+	wantCode(t, run(t, text+"time: {run: 30s, settle: 5m}\nassert: {expect: converged, le: 95s}"), scenario.Coverage)
 	mustHold(t, text+"time: {run: 2m, settle: 5m}\nassert: {expect: converged, le: 95s}")
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"hearsay/node/fault"
@@ -42,6 +43,73 @@ func (r *Run) cacheNotes() []string {
 	}
 	return []string{fmt.Sprintf("caches begin empty and keep a value for %s, so this run understates how often and how far reads are stale: "+
 		"raise time.run, so that clients read for at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
+}
+
+// strategyNotes says so if the file measures propagation, and that describes what runs underneath
+// its strategy.
+func (r *Run) strategyNotes() []string {
+	measuresPushes := func(a Assertion) bool { return a.Subject == "push_time" }
+	wasPushed := func(w sim.PushedWrite) bool { return len(w.Reached) > 1 }
+	if r.Case.Config.Strategy.IsRelay() || slices.ContainsFunc(r.Case.Asserts, measuresPushes) {
+		return nil
+	}
+	if !slices.ContainsFunc(r.Result.Writes, wasPushed) || !slices.ContainsFunc(r.Case.Asserts, r.overtakesPushes) {
+		return nil
+	}
+	return []string{"writes arrived sooner than a strategy brought them, because a writer always pushes to its own region " +
+		"and nodes pull what they lack: for the strategy alone, measure push_time"}
+}
+
+// overtakesPushes reports whether a is about propagation, and the pushes of the median write took
+// over a quarter longer to reach as many nodes.
+func (r *Run) overtakesPushes(a Assertion) bool {
+	if a.Subject != "propagation" {
+		return false
+	}
+	median := &Assertion{Permille: thousand / 2, Reach: a.Reach}
+	arrived := r.propagation("", median.reach()).Quantile(median.quantile()).Value
+	return r.pushTime(median).Value > arrived+arrived/4
+}
+
+// FailedWrites counts the puts and deletes that did not succeed in time. A refused write causes no
+// conflict and no stale read, so it improves most metrics without appearing in them.
+type FailedWrites struct {
+	Failed uint64 `json:"failed"`
+	Of     uint64 `json:"of"`
+	// Unseen counts those of Failed that the file's own results do not show.
+	Unseen uint64 `json:"unseen"`
+	Reason string `json:"reason,omitempty"` // the most frequent one
+}
+
+// FailedWrites returns the failed writes of r.
+func (r *Run) FailedWrites() FailedWrites {
+	all := r.failedWrites("")
+	isQuestion := func(a Assertion) bool { return a.Subject != Contract }
+	if all.Failed == 0 || r.Case.Config.Script != nil || !slices.ContainsFunc(r.Case.Asserts, isQuestion) {
+		return all // the transcript or the Overview shows them
+	}
+	all.Unseen = all.Failed
+	for _, a := range r.Case.Asserts {
+		if a.Subject == "latency" || strings.TrimSuffix(a.Subject, ".violated") == "availability" {
+			seen := r.within(a.Scope).failedWrites(a.Kind).Failed
+			all.Unseen = min(all.Unseen, all.Failed-seen)
+		}
+	}
+	return all
+}
+
+// failedWrites counts the writes of one kind, or of both kinds if kind is empty.
+func (r *Run) failedWrites(kind string) (w FailedWrites) {
+	counts := func(k consistency.Kind) bool { return k.IsWrite() && (kind == "" || k.String() == kind) }
+	regions, refusals, _ := r.Index.Availability()
+	for _, region := range regions {
+		if counts(region.Kind) {
+			w.Of += region.Asked
+			w.Failed += region.Asked - region.Answered
+		}
+	}
+	w.Reason, _ = commonestReason(refusals, counts)
+	return w
 }
 
 // The clients' queues deserve a note if they delay more than one part in queueParts by more than

@@ -195,7 +195,7 @@ func TestTimeToConvergeCountsFromTheLastFault(t *testing.T) {
 		"a lost disk":  {faults: "{at: 12s, for: 1s, do: proc.wipe, on: b}"},
 		"only a burst": {until: ", until: 500ms"},
 	} {
-		for _, length := range []string{"15s", "60s"} {
+		for _, length := range []string{"30s", "60s"} {
 			t.Run(name+" in "+length, func(t *testing.T) {
 				wantVerdicts(t, small+`network: {bandwidth: {inter_region: 800Kbit}}
 time: {formed: true, run: `+length+`}
