@@ -87,6 +87,7 @@ func mergeRuns(flags *runFlags, shards *experiment.Shards) error {
 	}
 	ctx, stop := untilInterrupted(flags.cmd.Context())
 	defer stop()
+	runner.Jobs = runtime.NumCPU()
 	return runner.Merge(ctx, shards)
 }
 

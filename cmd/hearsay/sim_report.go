@@ -141,7 +141,7 @@ func (d *runDisplay) printActivity(now time.Time, state string, activity []strin
 	}
 	d.printedAt = now
 	d.activity = activity
-	d.Notef("%s", strings.Join(append([]string{state}, activity...), "; "))
+	fmt.Fprintln(d.cmd.ErrOrStderr(), strings.Join(append([]string{state}, activity...), "; "))
 }
 
 func (d *runDisplay) Finished(run *scenario.Run, result *report.Run, took time.Duration) error {
@@ -186,6 +186,11 @@ func (d *runDisplay) Answer(a experiment.Answer) error {
 }
 
 func (d *runDisplay) Notef(format string, args ...any) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.progress != nil {
+		d.progress.close() // the next update draws the bar again
+	}
 	fmt.Fprintf(d.cmd.ErrOrStderr(), format+"\n", args...)
 }
 

@@ -25,6 +25,13 @@ func limitMemory(cfg server.Config, cgo bool) {
 	cfg.Log.Info("memory limit set", zap.Int64("mib", cfg.MemoryLimit>>20), zap.Int64("heap_mib", limit>>20))
 }
 
+// LimitHeap is like limitMemory, for a process without real nodes. memory is the result of Memory.
+func LimitHeap(memory uint64) {
+	if memory > 0 {
+		debug.SetMemoryLimit(min(int64(float64(memory)*gomemlimitRatio), heapLimit()))
+	}
+}
+
 // heapLimit returns the current memory limit of the Go runtime, in bytes.
 func heapLimit() int64 { return debug.SetMemoryLimit(-1) } // a negative argument changes nothing
 

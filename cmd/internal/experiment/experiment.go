@@ -50,6 +50,8 @@ func summaryError(s *report.Summary) error {
 	switch f := s.Failure; {
 	case s.Code == scenario.Passed:
 		return nil
+	case f == nil && s.Incomplete != nil:
+		return Errorf(s.Code, "%s was not checked: %s", s.Name, s.Incomplete.Reason)
 	case f == nil:
 		missing := slices.IndexFunc(s.Checks, func(c report.Check) bool { return c.Missing })
 		return Errorf(s.Code, "never happened in %d runs: %s", s.Runs, s.Checks[missing].Assertion)

@@ -46,11 +46,11 @@ func isInterruption(err error) bool {
 	return ok && e.Code == scenario.Interrupted
 }
 
-// runCase runs c until it ends or ctx is canceled.
+// runCase runs c until it ends, ctx is canceled or memory is short.
 func (r *Runner) runCase(ctx context.Context, c *scenario.Case) (*scenario.Run, error) {
 	progress := func(now time.Duration) error {
 		r.Display.Running(c, now)
-		return context.Cause(ctx)
+		return cmp.Or(context.Cause(ctx), r.checkMemory(c, now))
 	}
 	if r.Target != nil {
 		return r.Target.Run(ctx, c, progress)
@@ -68,9 +68,12 @@ func (r *Runner) collect(rep *Report, e execution) error {
 	if err := r.Display.Finished(e.run, result, e.took); err != nil {
 		return err
 	}
+	// The report may keep these for long, so they must not refer to the whole run.
+	original := e.original
+	saved := newRecord(e.run, rep.Data.Scenario)
 	return rep.add(result, source{
-		load: func() (*scenario.Case, error) { return &e.original, nil },
-		run:  func() (*scenario.Run, error) { return e.run, nil },
+		load:   func() (*scenario.Case, error) { return &original, nil },
+		record: func() (*record, error) { return saved, nil },
 	})
 }
 
@@ -105,24 +108,49 @@ func (s *Sweep) load(n uint64) (*scenario.Case, error) {
 }
 
 // runSweep runs the part of s that belongs to shard, and adds the runs to rep. If ctx ends first,
-// it marks rep as incomplete, and returns an error for which isInterruption is true.
+// it marks rep as incomplete, and returns an error for which isInterruption is true. A run that
+// does not fit into memory by itself also leaves rep incomplete, but is no error.
 func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shard) error {
 	first, end := shard.Range(s.Len())
-	r.Display.Begin(rep.Data.Name, rep.Data.Question, end-first)
+	count := report.Incomplete{Planned: end - first}
+	r.Display.Begin(rep.Data.Name, rep.Data.Question, count.Planned)
 	defer r.Display.End()
+	for {
+		jobs := int(min(uint64(rep.Jobs), count.Planned-count.Finished))
+		finished, err := r.runRange(ctx, rep, s, first+count.Finished, end)
+		count.Finished += finished
+		tooLarge, lacksMemory := errors.AsType[memoryError](err)
+		switch {
+		case isInterruption(err), err == nil && ctx.Err() != nil && count.Finished < count.Planned:
+			rep.Data.Incomplete = &count
+			return cmp.Or(err, Errorf(scenario.Interrupted, "%v", &count))
+		case !lacksMemory:
+			return err
+		case jobs == 1:
+			count.Reason = tooLarge.Error()
+			rep.Data.Incomplete = &count
+			return nil
+		}
+		rep.Jobs = jobs / 2
+		r.Display.Notef("Memory is short, so the runs continue with --jobs %d.", rep.Jobs)
+	}
+}
+
+// runRange makes the runs [first, end) of s, rep.Jobs at a time, and adds them to rep in their
+// order. It stops at the first error other than an interruption, and discards the later runs.
+func (r *Runner) runRange(ctx context.Context, rep *Report, s *Sweep, first, end uint64) (finished uint64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 
-	var finished uint64
 	var interruption error     // of the first run that has no result
 	var queue []chan execution // the runs that have started and were not collected yet, oldest first
 	for next := first; ; queue = queue[1:] {
-		for ; next < end && len(queue) < max(r.Jobs, 1) && ctx.Err() == nil; next++ {
+		for ; next < end && len(queue) < rep.Jobs && ctx.Err() == nil; next++ {
 			c, err := s.load(next)
 			if err != nil {
-				return err
+				return finished, err
 			}
 			done := make(chan execution, 1)
 			replay := s.Replay(s.at(next))
@@ -138,7 +166,7 @@ func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shar
 			continue // a later run may have finished
 		}
 		if err := r.collect(rep, e); err != nil {
-			return err
+			return finished, err
 		}
 		if !e.run.Interrupted {
 			finished++
@@ -147,9 +175,5 @@ func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shar
 			break
 		}
 	}
-	if ctx.Err() == nil || finished == end-first {
-		return nil
-	}
-	rep.Data.Incomplete = &report.Incomplete{Finished: finished, Planned: end - first}
-	return cmp.Or(interruption, Errorf(scenario.Interrupted, "%v", rep.Data.Incomplete))
+	return finished, interruption
 }
