@@ -36,8 +36,8 @@ type progress struct {
 func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
 	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
-		var throttle time.Duration // only bytes advance often enough to need throttling
-		if unit == "bytes" {
+		var throttle time.Duration // only these advance often enough to need throttling
+		if unit == "bytes" || unit == "runs" {
 			throttle = barRedraw
 		}
 		p.bar = progressbar.NewOptions64(total,
