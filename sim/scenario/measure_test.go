@@ -161,6 +161,6 @@ script:
   steps:
     - {at: 500ms, who: Ann, node: a-1, do: put, key: k, value: one}
     - {at: 600ms, who: Ann, node: a-1, do: put, key: k, value: two}`, map[string][]string{
-		"{expect: latency, quantile: 1%, ge: 400ms, le: 1s}": {"holds", "of 2"},
+		"{expect: latency, quantile: 1%, ge: 400ms, le: 1s}": {"holds", "(2 samples)"},
 	})
 }

@@ -77,6 +77,9 @@ lesson:
       explanation: >-
         With three, the rumour misses hardly anybody, but chance can still leave a node out. Most nodes hear
         the news more than once.
+
+        The time to reach all nodes does not fall while even one is missed, because that node waits for its next
+        comparison with a peer.
     - id: fanout-6
       label: Rumour, fanout 6
       variant: {strategy: epidemic fanout=6}
