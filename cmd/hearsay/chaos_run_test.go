@@ -108,8 +108,8 @@ func TestChaosRunOnDev(t *testing.T) {
 		t.Errorf("the run has exit code %d and prints\n%s%s", r.code, r.stdout, r.stderr)
 	}
 	checkContains(t, r.stdout, "us-east plays a, eu-west plays b", "keeps its own network delays")
-	if !strings.Contains(r.stderr, "a-1 for 2s") {
-		t.Errorf("the progress is\n%swant the crash of a-1", r.stderr)
+	if !strings.Contains(r.stderr, "outage on us-east-1") {
+		t.Errorf("the progress is\n%swant the crash of the node that plays a-1", r.stderr)
 	}
 
 	r = hearsay(t, "chaos", "run", "../../sim/examples/one-bad-day.yaml", "--target", "dev", "--admin", page)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"golang.org/x/term"
 
 	"hearsay/cmd/internal/command"
 	"hearsay/node/security/bounded"
@@ -100,6 +101,19 @@ func isTerminal(w io.Writer) bool {
 	}
 	info, err := f.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// terminalWidth returns the number of columns of w, or 0 if w is no terminal.
+func terminalWidth(w io.Writer) int {
+	f, ok := unescaped(w).(*os.File)
+	if !ok {
+		return 0
+	}
+	columns, _, err := term.GetSize(int(f.Fd()))
+	if err != nil {
+		return 0
+	}
+	return columns
 }
 
 // maxAligned is the number of bytes that an aligned row may have before its last cell. Otherwise

@@ -119,23 +119,20 @@ func (d *runDisplay) End() { d.progress.close() }
 
 func (d *runDisplay) Running(c *scenario.Case, now time.Duration) {
 	elapsed, length := experiment.Progress(c, now)
-	state := fmt.Sprintf("seed %d: %.0f s of %.0f s", c.Config.Seed, elapsed.Seconds(), length.Seconds())
+	state := fmt.Sprintf("%.0f s of %.0f s", elapsed.Seconds(), length.Seconds())
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.target == nil { // simulated faults end too quickly for anyone to read their names
-		d.progress.set(d.progress.done, state)
+		d.progress.set(d.progress.done, fmt.Sprintf("seed %d: %s", c.Config.Seed, state))
 		return
 	}
-	d.printActivity(time.Now(), state, d.target.Activity(c, now))
+	d.printActivity(time.Now(), experiment.RunName(c)+": "+state, experiment.Activity(d.target, c, now))
 }
 
 // printActivity prints the state of a run on real nodes whenever its activity changes. In between,
-// it prints a line each second on a terminal, and every ten seconds in a pipe.
+// it prints a line every ten seconds.
 func (d *runDisplay) printActivity(now time.Time, state string, activity []string) {
-	interval := 10 * time.Second
-	if isTerminal(d.cmd.ErrOrStderr()) {
-		interval = time.Second
-	}
+	const interval = 10 * time.Second
 	if now.Sub(d.printedAt) < interval && slices.Equal(activity, d.activity) {
 		return
 	}
@@ -182,6 +179,7 @@ func (d *runDisplay) Answer(a experiment.Answer) error {
 		_, err := fmt.Fprint(d.cmd.OutOrStdout(), a.Markdown(), d.appendix.String())
 		return err
 	}
+	a.Columns = terminalWidth(d.cmd.OutOrStdout())
 	return printResult(d.cmd, a)
 }
 

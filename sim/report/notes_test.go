@@ -69,3 +69,33 @@ func TestRunsHaveTheMetricsOfTheSummaryOnce(t *testing.T) {
 		t.Errorf("the table has %q, want %q", got, want)
 	}
 }
+
+func TestSummaryFitsTheTerminal(t *testing.T) {
+	const asserts = `assert:
+  - {always: read_your_writes}
+  - {expect: stale_reads, by: region, after: 2s, within: 5s, le: 0}
+  - {measure: propagation, quantile: [p50, max]}
+`
+	for _, text := range []string{
+		"workload: {keys: 3, roam: 1s}\nfaults: {for: 1m, do: proc.crash, on: tokyo}\n",
+		"vary: {keys: [1, 3]}\nworkload: {keys: '${keys}'}\n",
+	} {
+		s := reportOf(text + asserts).Summary
+		for _, columns := range []int{60, 80, 120} {
+			got := s.Text(columns)
+			for line := range strings.SplitSeq(got, "\n") {
+				if width(line) > columns {
+					t.Errorf("%q is wider than %d columns", line, columns)
+				}
+			}
+			for _, m := range s.Metrics {
+				if e := m.Estimates[0]; e != nil && !strings.Contains(got, e.Text) {
+					t.Errorf("%s is broken in\n%s", e.Text, got)
+				}
+			}
+			if len(s.Variants) == 1 && !slices.Equal(strings.Fields(got), strings.Fields(s.String())) {
+				t.Errorf("the words of\n%s\ndiffer from those of\n%s", got, s)
+			}
+		}
+	}
+}

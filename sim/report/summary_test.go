@@ -126,7 +126,7 @@ func TestWideTable(t *testing.T) {
 		rows[1] = append(rows[1], "value")
 	}
 	values := 0
-	for _, table := range fit(rows, 1) {
+	for _, table := range fit(rows, 1, lineWidth) {
 		last := table[len(table)-1]
 		values += strings.Count(last, "value")
 		if rule := table[len(table)-2]; width(rule) > lineWidth {

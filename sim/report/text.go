@@ -10,11 +10,16 @@ import (
 	"unicode/utf8"
 )
 
-// lineWidth is the width to which the text of a summary is fitted.
+// lineWidth is the greatest width of the paragraphs and the tables of a sweep.
 const lineWidth = 100
 
-// String returns the summary for a terminal.
-func (s *Summary) String() string {
+// String returns the summary with each metric, assertion and note on one line.
+func (s *Summary) String() string { return s.Text(math.MaxInt) }
+
+// Text returns the summary for a terminal with the given number of columns. Lines break only
+// between words, and never within a value of a table or a command.
+func (s *Summary) Text(columns int) string {
+	limit := min(columns, lineWidth)
 	heading := s.Name
 	if len(s.Variants) == 1 && len(s.Variants[0].Settings) > 0 {
 		heading += ", " + s.Variants[0].Settings.String()
@@ -22,23 +27,23 @@ func (s *Summary) String() string {
 	if s.Digest != "" {
 		heading += " (digest " + s.Digest + ")"
 	}
-	paragraphs := [][]string{append([]string{heading}, wrap(s.Question, lineWidth)...)}
+	paragraphs := [][]string{append(hang(columns, heading), wrap(s.Question, limit)...)}
 	for _, v := range s.Variants {
 		if len(s.Variants) > 1 && v.Transcript != nil {
 			paragraphs = append(paragraphs, []string{v.Settings.String() + ":"})
 		}
-		paragraphs = append(paragraphs, v.Transcript)
+		paragraphs = append(paragraphs, hang(columns, v.Transcript...))
 	}
 	var basis []string
 	if rows := s.table(); rows != nil {
 		if len(s.Variants) == 1 {
-			paragraphs = append(paragraphs, align(rows[1:]))
+			paragraphs = append(paragraphs, align(breakLabels(rows[1:], columns)))
 		} else {
-			paragraphs = append(paragraphs, fit(rows, len(s.Variants[0].Settings))...)
+			paragraphs = append(paragraphs, fit(rows, len(s.Variants[0].Settings), limit)...)
 		}
-		basis = wrap(s.Basis, lineWidth)
+		basis = wrap(s.Basis, limit)
 	}
-	paragraphs = append(paragraphs, append(basis, wrap(s.Defaults, lineWidth)...))
+	paragraphs = append(paragraphs, append(basis, wrap(s.Defaults, limit)...))
 
 	var checks []string
 	for _, c := range s.Checks {
@@ -50,7 +55,12 @@ func (s *Summary) String() string {
 	for _, note := range s.Notes {
 		checks = append(checks, "Note: "+note)
 	}
-	paragraphs = append(paragraphs, s.applicationLines(), checks, s.Failure.lines(), []string{s.Verdict})
+	paragraphs = append(paragraphs,
+		hang(columns, s.applicationLines()...),
+		hang(columns, checks...),
+		s.Failure.lines(columns),
+		hang(columns, s.Verdict),
+	)
 
 	var text []string
 	for _, lines := range paragraphs {
@@ -72,15 +82,15 @@ func (f *FailedRun) name() string {
 // Headline names the run, and says why it did not pass.
 func (f *FailedRun) Headline() string { return f.name() + ": " + f.Message }
 
-func (f *FailedRun) lines() []string {
+func (f *FailedRun) lines(columns int) []string {
 	if f == nil {
 		return nil
 	}
 	if f.Explanation == "" {
-		return []string{f.Headline()}
+		return hang(columns, f.Headline())
 	}
-	return slices.Concat([]string{f.name() + " fails, and still does when shrunk to " + f.Size + ":"},
-		wrap(f.Explanation, lineWidth), []string{"Replay: " + f.ReplayShrunk})
+	return slices.Concat(hang(columns, f.name()+" fails, and still does when shrunk to "+f.Size+":"),
+		wrap(f.Explanation, min(columns, lineWidth)), []string{"Replay: " + f.ReplayShrunk})
 }
 
 func (s Status) sign() string {
@@ -232,12 +242,12 @@ type column struct {
 }
 
 // fit wraps the header of a table, and splits the table into as many as it takes to stay within
-// lineWidth. Each of them repeats the first keys columns.
-func fit(rows [][]string, keys int) (tables [][]string) {
+// limit. Each of them repeats the first keys columns.
+func fit(rows [][]string, keys, limit int) (tables [][]string) {
 	columns := columnsOf(rows)
 	for rest := columns[keys:]; len(rest) > 0; {
 		picked := slices.Clone(columns[:keys])
-		for len(rest) > 0 && (len(picked) == keys || usedWidth(picked)+rest[0].width <= lineWidth) {
+		for len(rest) > 0 && (len(picked) == keys || usedWidth(picked)+rest[0].width <= limit) {
 			picked = append(picked, rest[0])
 			rest = rest[1:]
 		}
@@ -322,6 +332,49 @@ func wrap(text string, limit int) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// hang breaks each of the lines that is wider than limit, and indents its continuations. Unlike
+// wrap, it keeps the spaces that align a line.
+func hang(limit int, lines ...string) (broken []string) {
+	for _, line := range lines {
+		if width(line) <= limit {
+			broken = append(broken, line)
+			continue
+		}
+		text := strings.TrimLeft(line, " ")
+		indent := strings.TrimSuffix(line, text)
+		words := strings.Split(text, " ")
+		row := indent + words[0]
+		used := width(row)
+		for _, word := range words[1:] {
+			if word != "" && used+1+width(word) > limit {
+				broken = append(broken, strings.TrimRight(row, " "))
+				row = indent + " "
+				used = width(row)
+			}
+			row += " " + word
+			used += 1 + width(word)
+		}
+		broken = append(broken, row)
+	}
+	return broken
+}
+
+// breakLabels takes rows of a label and a value. It continues a label on further rows if it would
+// push any value beyond limit.
+func breakLabels(rows [][]string, limit int) (broken [][]string) {
+	room := limit
+	for _, row := range rows {
+		room = min(room, limit-columnGap-width(row[1]))
+	}
+	for _, row := range rows {
+		for _, line := range hang(max(room, headerWidth), row[0]) {
+			broken = append(broken, []string{line, ""})
+		}
+		broken[len(broken)-1][1] = row[1]
+	}
+	return broken
 }
 
 // Scale returns the unit in which a value of the given unit reads best, such as "ms" for 0.03 s,

@@ -150,6 +150,21 @@ func plannedFaults(c *scenario.Case, players []live.Node) (planned []client.Plan
 	return planned
 }
 
+// Activity returns the phase of a run of c at the time now, or else its active faults as the page
+// describes them.
+func Activity(target *live.Target, c *scenario.Case, now time.Duration) (active []string) {
+	if phase := target.Phase(c, now); phase != "" {
+		return []string{phase}
+	}
+	elapsed, _ := Progress(c, now)
+	for _, f := range plannedFaults(c, target.Players()) {
+		if f.From <= elapsed.Seconds() && elapsed.Seconds() < f.To {
+			active = append(active, f.Name)
+		}
+	}
+	return active
+}
+
 // abridge returns e within the limits of the page. Of too many faults, it keeps the first that have
 // not ended.
 func abridge(e client.Experiment) client.Experiment {

@@ -36,6 +36,7 @@ const (
 	pflag       = "github.com/spf13/pflag"
 	prometheus  = "github.com/prometheus/client_golang"
 	progressbar = "github.com/schollz/progressbar/v3"
+	term        = "golang.org/x/term"
 	rapid       = "pgregory.net/rapid"
 	sockaddr    = "github.com/hashicorp/go-sockaddr"
 	sqlite      = "modernc.org/sqlite"
@@ -356,7 +357,7 @@ var mayImport = map[string]importRule{
 			"cmd/internal/experiment", "cmd/internal/live", "cmd/internal/migrate", "cmd/internal/operate", "cmd/internal/proxy",
 			"cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite",
 		},
-		external: []string{cobra, pflag, progressbar, zap},
+		external: []string{cobra, pflag, progressbar, term, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.
 	"cmd/internal/benchreport": {

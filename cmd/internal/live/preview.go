@@ -59,20 +59,6 @@ func (t *Target) Phase(c *scenario.Case, now time.Duration) string {
 	return ""
 }
 
-// Activity returns the Phase of a run of c at the time now, or else its active faults.
-func (t *Target) Activity(c *scenario.Case, now time.Duration) []string {
-	if phase := t.Phase(c, now); phase != "" {
-		return []string{phase}
-	}
-	var active []string
-	for _, f := range joinDirections(c.Config.Faults) {
-		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
-			active = append(active, f.Named(c.Config.NodeIDs()).Effect())
-		}
-	}
-	return active
-}
-
 // joinDirections returns faults for display. A scenario's fault on a link in both directions is two
 // consecutive faults, which become one between two groups.
 func joinDirections(faults []sim.Fault) (joined []sim.Fault) {
