@@ -2,13 +2,16 @@
 
 const files = ["./", "page.js", "page.css", "worker.js", "lessons.json", "engine.wasm.gz"];
 
+// A new version has the same file names, so the browser must ask the server before it uses its HTTP cache.
+const fresh = (request) => new Request(request, { cache: "no-cache" });
+
 // addAll stores either all files or none, so the offline copy never mixes two versions.
-const store = async () => (await caches.open(registration.scope)).addAll(files);
+const store = async () => (await caches.open(registration.scope)).addAll(files.map(fresh));
 
 addEventListener("install", (event) => event.waitUntil(store()));
 
 addEventListener("fetch", (event) => {
   const visit = event.request.mode === "navigate";
-  event.respondWith(fetch(event.request).catch(async () => (await caches.match(visit ? "./" : event.request)) ?? Response.error()));
+  event.respondWith(fetch(fresh(event.request)).catch(async () => (await caches.match(visit ? "./" : event.request)) ?? Response.error()));
   if (visit) event.waitUntil(store().catch(() => {})); // when offline, keep the previous copy
 });

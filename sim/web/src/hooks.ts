@@ -1,4 +1,5 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import type { RefObject } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "./format";
 
 export interface Loaded<T> {
@@ -48,4 +49,18 @@ export function useFrames(active: boolean, draw: (elapsed: number) => void) {
     });
     return () => cancelAnimationFrame(request);
   }, [active]);
+}
+
+/** Returns the width of an element in pixels, which is 0 at first, and renders the caller again when it changes. */
+export function useWidth(ref: RefObject<HTMLElement | null>): number {
+  const [width, setWidth] = useState(0);
+  useLayoutEffect(() => {
+    const element = ref.current!;
+    const measure = () => setWidth(element.clientWidth);
+    const observer = new ResizeObserver(measure);
+    observer.observe(element);
+    measure();
+    return () => observer.disconnect();
+  }, []);
+  return width;
 }

@@ -79,3 +79,10 @@ test("a restarted node counts from zero, and a long pause leaves a gap instead o
   assert.equal(after(60, { requests: 9, started: "second" }).requests, null);
   assert.equal(after(61, { requests: 12, started: "second" }).requests, 3);
 });
+
+test("both directions of a delay are one fault", async () => {
+  const { otherFaults } = await load("cluster.ts");
+  const delay = (from, to) => ({ do: "net.delay", by: "2s", from: [from], to: [to] });
+  const faults = [delay("a", "b"), delay("b", "a"), delay("a", "c")];
+  assert.deepEqual(otherFaults({ ...state(0), faults }), ["net.delay 2s between (a) and (b)", "net.delay 2s from a to c"]);
+});

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, utimes, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { extname, join } from "node:path";
 import test from "node:test";
@@ -22,6 +22,7 @@ import {
   root,
   sees,
   start,
+  visit,
 } from "./harness.js";
 
 /** Serves the starting file, followed by the given built-in lessons. */
@@ -212,4 +213,21 @@ test("a published lesson can be embedded, and repeated by a student", async (t) 
     assert.equal(await frame.locator("html").evaluate((e) => e.scrollHeight - e.clientHeight), 0, "the lesson is higher than its frame");
     await look(notes, `embed-${name}`);
   }
+});
+
+test("a course that is published again reaches a student who has visited it", async (t) => {
+  const site = await directory(t);
+  const publish = (...lessons) => hearsay("sim", "lesson", "build", ...lessons, "--out", site, "--overwrite");
+  await publish("near-and-far", "the-reload");
+  const longAgo = new Date(2020, 0);
+  for (const name of await readdir(site)) await utimes(join(site, name), longAgo, longAgo);
+  const page = await visit(t, "#near-and-far", { site });
+  await idle(page);
+  await page.evaluate(() => navigator.serviceWorker.ready);
+
+  await publish("near-and-far", "the-reload", "lunch-plans");
+  const link = new URL("#lunch-plans", page.url()).href;
+  await page.goto("about:blank");
+  await page.goto(link);
+  await page.getByRole("heading", { name: "Lunch plans" }).waitFor();
 });

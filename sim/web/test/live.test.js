@@ -640,11 +640,11 @@ test("faults and the profile can be changed", async (t) => {
 
   await inSheet(page, "Faults", async (sheet) => {
     await press(sheet, "Inject");
-    await sees(page.locator("#state.bad"), "Injected: disk.slow on us-east-1.");
+    await sees(page.locator("#state.bad"), "Injected: disk.slow 200ms on us-east-1.");
     await press(sheet, "Heal us-east-1-disk-slow");
-    await sheet.getByText("disk.slow on us-east-1").waitFor({ state: "detached" });
+    await sheet.getByText("disk.slow 200ms on us-east-1").waitFor({ state: "detached" });
   });
-  await sees(card(page, "Events"), "Healed: disk.slow on us-east-1.");
+  await sees(card(page, "Events"), "Healed: disk.slow 200ms on us-east-1.");
 
   await press(page, "Profile: fast");
   await select(page, "Profile", "workers-kv");
@@ -795,4 +795,72 @@ test("the web UI of a node with tokens takes a token as the password, and obeys 
 
   await createAs(viewer, /The request failed: .*needs the scope write/);
   await createAs(ops, "The node listed no keys.");
+});
+
+/** How to inject each fault of `hearsay chaos`, and what the card of eu-west then says. */
+const marks = {
+  "net.cut": ["eu-west-2 us-east", "net.cut"],
+  "net.isolate": ["eu-west", "cut off"],
+  "net.partition": ["eu-west-2 us-east,eu-west-1", "net.partition"],
+  "net.delay": ["eu-west --by 200ms --jitter 50%", "net.delay 200ms ±50%"],
+  "net.bandwidth": ["eu-west --rate 128kbit", "net.bandwidth 0.128Mbit"],
+  "net.loss": ["all --p 5%", "net.loss 5%"],
+  "disk.slow": ["eu-west-2 --by 20ms", "disk.slow 20ms"],
+  "disk.stall": ["eu-west-2", "disk.stall"],
+  "disk.full": ["eu-west-2", "disk.full"],
+  "clock.step": ["eu-west-2 --by 50ms", "clock.step 50ms"],
+  "clock.drift": ["eu-west-2 --ppm 200", "clock.drift 200 ppm"],
+  "proc.crash": ["eu-west-2", "down"],
+};
+/** These faults need a process for each node, so the test only lists them as active. */
+const ofProcesses = ["proc.pause", "proc.wipe", "disk.fsync_fail"];
+
+test("the map names every fault with its strength", async (t) => {
+  const cluster = await dev(t, 3, 2);
+  const page = await open(t, cluster.page, { viewport: laptop, ...crashes });
+  const chaos = (command) => hearsay("chaos", ...command.split(" "), "--admin", cluster.page);
+  const europe = onMap(page, "eu-west");
+  async function inject(name) {
+    const [args, mark] = marks[name];
+    await chaos(`${name} ${args}`);
+    await sees(europe, mark);
+  }
+
+  const names = (await chaos("--help")).stdout.match(/(?<=^  )[a-z]+\.\w+/gm);
+  assert.deepEqual(names.toSorted(), [...Object.keys(marks), ...ofProcesses].sort());
+
+  for (const name of ["net.delay", "net.bandwidth", "disk.slow"]) await inject(name);
+  assert.equal(await europe.locator(".failing").count(), 1, "only the node with the slow disk has an outline");
+  assert(await europe.locator("small").evaluateAll((all) => all.every((e) => e.scrollWidth <= e.clientWidth)), "a name is cut short");
+  await look(page, "live-three-faults");
+  for (const name of Object.keys(marks)) {
+    await chaos("heal");
+    await sees(europe, "stale");
+    await inject(name);
+  }
+  const faults = ofProcesses.map((name) => ({ id: name, do: name, on: ["eu-west-2"] }));
+  await page.route("**/chaos/faults", (route) => route.fulfill({ json: { faults } }));
+  for (const name of ofProcesses) await sees(europe, name);
+});
+
+test("each click writes another value, and no arrival time includes the step of a clock", async (t) => {
+  const cluster = await dev(t, 2, 2);
+  const page = await open(t, cluster.page, { viewport: laptop });
+  const chaos = (...args) => hearsay("chaos", ...args, "--admin", cluster.page);
+  async function clickWrite(value, outcome) {
+    await press(page, "Write");
+    await sees(page.locator(".writes .outcome", { hasText: value }), outcome);
+  }
+  await clickWrite("world", "every node in");
+
+  await chaos("clock.step", "eu-west-1", "--by", "20s");
+  await sees(onMap(page, "eu-west"), "clock.step");
+  await clickWrite("world 2", "It reached every node.");
+  await chaos("heal");
+  await sees(onMap(page, "eu-west"), "stale");
+  assert.doesNotMatch(await page.locator(".arrivals ol").innerText(), /\d/);
+
+  await field(page, "Value").fill("mine");
+  await clickWrite("mine", "every node in");
+  assert.equal(await field(page, "Value").inputValue(), "mine");
 });

@@ -1,8 +1,10 @@
 // Takes the README's screenshots.
 
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
-import { field, idle, onMap, open, press, root, sees, select, settled, start } from "./harness.js";
+import { animate } from "./animation.js";
+import { field, idle, onMap, open, openReport, press, root, sees, select, settled, start } from "./harness.js";
 
 const pause = 4000; // ms; at a person's pace, the story fills the charts
 
@@ -51,4 +53,10 @@ test("a lesson, at the step where its read is stale", async (t) => {
   }
   await staleRead.waitFor();
   await page.screenshot({ path: join(root, "docs/images/lesson.png") });
+});
+
+test("a write that waits at the edge of Europe", async (t) => {
+  const page = await openReport(t, join(root, "sim/examples/europe-is-cut-off.yaml"), { viewport: { width: 1040, height: 900 } });
+  await settled(page.locator("#spread"));
+  await writeFile(join(root, "docs/images/write-spreads.svg"), await animate(page.locator("#spread")));
 });

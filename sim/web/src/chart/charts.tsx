@@ -1,7 +1,8 @@
 // The building blocks of charts. A color is the name of a CSS variable, such as those in chart.css.
 
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
+import { useWidth } from "../hooks";
 import { linear, logarithmic, type Scale } from "./scales";
 import { digits, percent, time } from "./units";
 import "./chart.css";
@@ -40,15 +41,7 @@ export const paint = (color: string) => `var(--${color})`;
 /** Renders its child function with the available width in pixels, and again whenever that changes. */
 export function Figure({ children }: { children: (width: number) => ComponentChildren }) {
   const figure = useRef<HTMLElement>(null);
-  const [width, setWidth] = useState(0);
-  useLayoutEffect(() => {
-    const element = figure.current!;
-    const measure = () => setWidth(element.clientWidth);
-    const observer = new ResizeObserver(measure);
-    observer.observe(element);
-    measure();
-    return () => observer.disconnect();
-  }, []);
+  const width = useWidth(figure);
   return (
     <figure ref={figure} class="plot">
       {width > 0 && children(width)}

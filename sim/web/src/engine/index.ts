@@ -6,7 +6,7 @@ export type * from "./types";
 export type { Call };
 
 async function download(url: string | URL): Promise<Response> {
-  const response = await fetch(url);
+  const response = await fetch(url, { cache: "no-cache" }); // a new version has the same file names
   if (!response.ok) throw new Error(`${url} could not be loaded: status ${response.status}.`);
   return response;
 }

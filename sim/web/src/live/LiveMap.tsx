@@ -7,7 +7,7 @@ import { useFrames } from "../hooks";
 import { clamp } from "../map/layout";
 import { Value, WorldMap, type Way } from "../map/WorldMap";
 import type { Change, Key } from "./api";
-import { isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, type Node } from "./cluster";
+import { faultsAt, isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, type Node } from "./cluster";
 import { colourOf, distinguish } from "./colours";
 import { nodeAction, regionAction } from "./Faults";
 import { describeEntry, Held, valuesOf, type ReplicasByNode } from "./Replicas";
@@ -74,6 +74,9 @@ const Icon = ({ path }: { path: string }) => (
  */
 const roomy = { regions: 5, nodes: 4, rows: 2 };
 
+/** A card names this many faults. The sheet Faults has all. */
+const maxFaults = 4;
+
 const shortNames: Partial<Record<Node["condition"], string>> = { connected: "up", "not connected": "no link" };
 
 interface Props {
@@ -116,8 +119,12 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
     const replica = shownAt(node);
     const text = replica ? describeEntry(replica.holds) : (shortNames[node.condition] ?? node.condition);
     const value = replica ? <Held entry={replica.holds} others={valuesOf(replicas)} /> : <Value text={text} />;
-    const look = isFailing(node) ? "failing" : "";
-    const name = `Read at ${node.name}: ${text}${isFailing(node) ? ` (${node.condition})` : ""}`;
+    // A fault of the whole region marks only its card.
+    const isShared = (fault: string) => nodesOf(cluster, node.region).every((n) => faultsAt(cluster, n).includes(fault));
+    const own = faultsAt(cluster, node).filter((fault) => !isShared(fault));
+    const troubles = isFailing(node) ? [node.condition, ...own] : own;
+    const look = troubles.length > 0 ? "failing" : "";
+    const name = `Read at ${node.name}: ${text}${look && ` (${troubles.join(", ")})`}`;
     return replica ? (
       <button class={look} aria-label={name} title={name} onClick={() => read(node)}>
         {value}
@@ -144,6 +151,7 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   function label(region: string) {
     const nodes = nodesOf(cluster, region);
     const cutOff = cluster.summary.cut_off[region];
+    const faults = [...new Set(nodes.flatMap((n) => faultsAt(cluster, n)))];
     const running = nodes.filter((n) => responds(n) || n.condition === "connected");
     const freshness = running.length > 0 ? staleness(...running.map((n) => n.staleness_seconds)) : "no response";
     return (
@@ -153,7 +161,11 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
         ) : (
           nodes.map(row)
         )}
-        <small class={cutOff ? "cut-off" : ""}>{cutOff ?? freshness}</small>
+        {(cutOff || faults.length === 0) && <small class={cutOff ? "cut-off" : ""}>{cutOff ?? freshness}</small>}
+        {faults.slice(0, maxFaults).map((fault) => (
+          <small class="fault">{fault}</small>
+        ))}
+        {faults.length > maxFaults && <small class="fault">and {faults.length - maxFaults} more</small>}
       </>
     );
   }

@@ -4,7 +4,7 @@ import { Copy, Scroll } from "../controls";
 import { duration } from "../format";
 import { Value } from "../map/WorldMap";
 import { brief, describeKey, excerpt, get, writerOf, type Entry, type Key, type Provenance } from "./api";
-import { msBetween, responds, type Cluster, type Node } from "./cluster";
+import { responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf, distinguish } from "./colours";
 
 /** The entries of one key, by the name of the node. A node that did not respond is left out. */
@@ -52,10 +52,12 @@ export function Held({ entry, others = [] }: { entry: Entry | null; others?: str
 
 export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap((r) => r.holds?.begins ?? []);
 
-function origin({ write, from, arrived }: Entry): string {
+function origin(cluster: Cluster, entry: Entry): string {
+  const { write, from } = entry;
+  const ms = travelTime(cluster, entry);
   const writer = writerOf(write);
-  if (!from || !arrived) return `written by ${writer}`;
-  return `from ${writer}${from === writer ? "" : ` through ${from}`}, after ${duration(msBetween(write.at, arrived))}`;
+  if (!from || ms === undefined) return `written by ${writer}`;
+  return `from ${writer}${from === writer ? "" : ` through ${from}`}, after ${duration(ms)}`;
 }
 
 const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
@@ -90,7 +92,7 @@ export function Replicas({ cluster, replicas, subject }: { cluster: Cluster; rep
                   <td>
                     <Held entry={entry} />
                   </td>
-                  <td class="note">{entry ? origin(entry) : "it has received no write for this key"}</td>
+                  <td class="note">{entry ? origin(cluster, entry) : "it has received no write for this key"}</td>
                 </tr>
               );
             })}

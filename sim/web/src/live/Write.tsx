@@ -5,7 +5,7 @@ import { Form, Input, Select } from "../controls";
 import { has } from "../features";
 import { duration, plural } from "../format";
 import { kv, maxKeyLength, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
-import { isReady, linkOf, msBetween, nodesOf, responds, type Cluster, type Node } from "./cluster";
+import { isReady, linkOf, nodesOf, responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
 import { fetchReplica, Held, valuesOf, type ReplicasByNode } from "./Replicas";
 
@@ -32,7 +32,10 @@ interface Props {
 
 export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
   const [key, setKey] = useState(firstKey.key);
-  const [value, setValue] = useState("world");
+  const [typed, setTyped] = useState<string>();
+  const [number, setNumber] = useState(1);
+  // Two writes of the same value would make a stale read look right.
+  const value = typed ?? (number === 1 ? "world" : `world ${number}`);
   const [region, setRegion] = useState(cluster.regions[0]);
 
   // Watch the key as soon as it is typed, because the map needs its old replicas to animate the change.
@@ -44,12 +47,13 @@ export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
     const node = nodesOf(cluster, region).find(isReady);
     if (!node) throw new Error(`no node in ${region} is ready. Heal its faults, or write in another region.`);
     watch({ ...firstKey, key });
+    setNumber(number + 1);
     setBookmark(await write(node, { ...firstKey, key }, value));
   }
   return (
     <Form submit={() => change(submit)}>
       <Input label="Key" value={key} set={type} max={maxKeyLength} required />
-      <Input label="Value" value={value} set={setValue} max={1024} />
+      <Input label="Value" value={value} set={setTyped} max={1024} />
       <Select label="Region" options={cluster.regions} value={region} set={setRegion} />
       <button class="primary">Write</button>
     </Form>
@@ -73,9 +77,9 @@ export function Spread({ cluster, replicas, spoken }: SpreadProps) {
   const someDown = up.length < members.length;
   const informed = members.filter((n) => newest && entryOf(n)?.write.version === newest.version);
 
-  /** Returns the ms until the last of some informed nodes had the write. A node forgets the time when it restarts. */
+  /** Returns the ms until the last of some informed nodes had the write. */
   function lastArrival(nodes: Node[]): number | undefined {
-    const times = nodes.flatMap((n) => entryOf(n)!.arrived ?? []).map((at) => msBetween(newest!.at, at));
+    const times = nodes.flatMap((n) => travelTime(cluster, entryOf(n)!) ?? []);
     return times.length > 0 && times.length === nodes.length ? Math.max(...times) : undefined;
   }
   const lanes = [...Map.groupBy(members, (n) => n.region)].map(([region, nodes]) => {

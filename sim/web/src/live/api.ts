@@ -127,6 +127,11 @@ export interface Fault {
   to?: string[];
   on?: string[];
   groups?: string[][];
+  by?: string;
+  jitter?: string;
+  p?: string;
+  rate?: string;
+  ppm?: string;
 }
 
 /** The times of an experiment are in seconds. */
@@ -187,10 +192,17 @@ export const newestOf = (entries: Iterable<Entry | null | undefined>) =>
     .sort((a, b) => byVersion(a.write, b.write))
     .at(-1);
 
+/** Names a fault with its strength, as in "net.delay 2s ±50%". */
+export function faultName(f: Fault): string {
+  const jitter = f.jitter && f.jitter !== "0%" && `±${f.jitter}`;
+  return [f.do, f.by, jitter, f.p, f.rate, f.ppm && `${f.ppm} ppm`].filter(Boolean).join(" ");
+}
+
 export function describeFault(f: Fault): string {
   const listed = (names = ["all"]) => names.join(", ");
-  if (f.groups) return `${f.do} between ${f.groups.map((names) => `(${listed(names)})`).join(" and ")}`;
-  return f.on ? `${f.do} on ${listed(f.on)}` : `${f.do} from ${listed(f.from)} to ${listed(f.to)}`;
+  const name = faultName(f);
+  if (f.groups) return `${name} between ${f.groups.map((names) => `(${listed(names)})`).join(" and ")}`;
+  return f.on ? `${name} on ${listed(f.on)}` : `${name} from ${listed(f.from)} to ${listed(f.to)}`;
 }
 
 export const isRunning = (experiment?: Experiment) => experiment !== undefined && !experiment.verdict;

@@ -4,8 +4,10 @@ import { has } from "../features";
 import {
   byVersion,
   describeFault,
+  faultName,
   faults,
   get,
+  type Entry,
   type Experiment,
   type Fault,
   type LatestWrite,
@@ -41,6 +43,8 @@ export interface Cluster {
   conflicts: number;
   profile?: string;
   experiment?: Experiment;
+  /** The time until which the page knows of a fault of a clock, in ms since 1970. */
+  clocksWrongUntil: number;
   /** The time at which this state was requested. */
   seen: Date;
 }
@@ -61,8 +65,16 @@ export async function fetchCluster(): Promise<Cluster> {
       .at(-1),
     faults: chaos.faults.map((f) => byRegion(f, view.nodes)),
     conflicts: statuses.reduce((sum, s) => sum + (s.events.conflict_resolved ?? 0), 0),
+    clocksWrongUntil: trackClockFaults(chaos.faults),
     seen,
   };
+}
+
+let clocksWrongUntil = 0;
+
+function trackClockFaults(active: Fault[]): number {
+  clocksWrongUntil = active.some((f) => f.do.startsWith("clock.")) ? Infinity : Math.min(clocksWrongUntil, Date.now());
+  return clocksWrongUntil;
 }
 
 // This mirrors state in node/server/console.
@@ -131,9 +143,33 @@ export function cutsLinks({ links, regions }: Cluster, fault: Fault): boolean {
   return cuts && links.length > 0 && names.every((name) => regions.includes(name));
 }
 
-/** Describes the faults that the summary does not already report as a partition or as a node that is down. */
+/** Returns the faults that the summary does not already report as a partition or as a node that is down. */
+const unreported = (cluster: Cluster) => cluster.faults.filter((f) => f.do !== "proc.crash" && !cutsLinks(cluster, f));
+
+const isReverse = (f: Fault, g: Fault) =>
+  f !== g && faultName(f) === faultName(g) && `${f.from} ${f.to}` === `${g.to} ${g.from}`;
+
+/** Describes the unreported faults. The two directions of a link count as one. */
 export const otherFaults = (cluster: Cluster) =>
-  cluster.faults.filter((f) => f.do !== "proc.crash" && !cutsLinks(cluster, f)).map(describeFault);
+  unreported(cluster).flatMap((f, i, all) => {
+    const reverse = f.from && f.to ? all.findIndex((g) => isReverse(f, g)) : -1;
+    if (reverse < 0) return describeFault(f);
+    return reverse < i ? [] : describeFault({ ...f, groups: [f.from!, f.to!] });
+  });
+
+/**
+ * Names the faults that the map marks at a node. One between two sides is marked on the smaller side, or on both. A crash
+ * shows as "down" instead, and a cut between regions as a cross.
+ */
+export function faultsAt(cluster: Cluster, node: Node): string[] {
+  const select = (names?: string[]) =>
+    cluster.nodes.filter((n) => !names || names.includes(n.name) || names.includes(n.region));
+  function isMarked(f: Fault) {
+    const sides = (f.groups ?? [f.on, f.from, f.to]).map(select);
+    return sides.some((side) => side.includes(node) && sides.every((other) => side.length <= other.length));
+  }
+  return unreported(cluster).filter(isMarked).map(faultName);
+}
 
 export const isFailing = (node: Node) => ["down", "not ready", "not connected"].includes(node.condition);
 export const isReady = (node: Node) => node.condition === "ready";
@@ -152,3 +188,13 @@ export function staleness(...seconds: (number | null)[]): string {
 export const atMost = (seconds: number) => `≤\u00a0${(Math.ceil(10 * seconds) / 10).toFixed(1)}\u00a0s`;
 
 export const msBetween = (earlier: string, later: string) => Math.max(0, Date.parse(later) - Date.parse(earlier));
+
+/**
+ * Returns the ms that an entry took to its node, if that is known. It is the difference of two clocks, so it is unknown for
+ * a write from before the end of a clock's fault. A node also forgets the time when it restarts.
+ */
+export function travelTime({ clocksWrongUntil }: Cluster, { write, arrived }: Entry): number | undefined {
+  // One of the two clocks may have been ahead, so the earlier time counts.
+  if (!arrived || Math.min(Date.parse(write.at), Date.parse(arrived)) <= clocksWrongUntil) return undefined;
+  return msBetween(write.at, arrived);
+}

@@ -1,11 +1,9 @@
 // The world map. Land is drawn as SVG, messages on a canvas, and labels as HTML.
 
-import { geoEquirectangular, geoPath } from "d3-geo";
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { feature } from "topojson-client";
-import atlas from "world-atlas/land-110m.json?raw";
 import { placeCuts, routeToCross, type Cut } from "./cuts";
+import { land } from "./land";
 import { along, clamp, nearest, overlap, type Box, type Point } from "./layout";
 import { city, isKnown } from "./places";
 import { usePlan, type Forecast, type Placed } from "./plan";
@@ -35,17 +33,6 @@ const maxTrails = 40;
 /** A pill is the rounded label of a message in flight. These are in pixels. */
 const pillHeight = 18;
 const pillPadding = 14;
-
-const topology = JSON.parse(atlas);
-// The outline is in degrees, and leaves out Antarctica.
-const projection = geoEquirectangular()
-  .scale(180 / Math.PI)
-  .translate([0, 0])
-  .clipExtent([
-    [-181, -90],
-    [181, 60],
-  ]);
-const land = geoPath(projection)(feature(topology, topology.objects.land))!;
 
 interface Props {
   regions: string[];

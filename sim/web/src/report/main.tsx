@@ -9,6 +9,7 @@ import { Explanation } from "./Explanation";
 import { KeyHistory } from "./KeyHistory";
 import { Clocks, Refusals, Traffic } from "./Metrics";
 import { Guarantees, runName, RunPicker } from "./Run";
+import { Spread } from "./Spread";
 import { Curves, Fold, Results, Verdict } from "./Summary";
 import { Timeline } from "./Timeline";
 import type { Report, Run } from "./types";
@@ -55,6 +56,7 @@ function App({ report, tool }: { report: Report; tool: string }) {
   const hasOwnPlots = report.plots?.some((plot) => !plot.curve);
   // A failure comes before any measurement, because it may have cut runs short.
   const resultsFirst = !report.summary.failure && (hasOwnPlots || report.summary.metrics.length > 0);
+  const mapped = report.runs.filter((r) => r.spread);
   const succeeded = ["passed", "measured"].includes(report.summary.outcome);
   return (
     <>
@@ -81,6 +83,7 @@ function App({ report, tool }: { report: Report; tool: string }) {
         {failure && <Explanation failure={failure} properties={report.properties} />}
         {!hasOwnPlots && !succeeded && !failure && <Overview run={run} />}
         {!resultsFirst && <Results report={report} />}
+        {mapped.length > 0 && <Spread runs={mapped} variants={report.summary.variants.length} />}
         <Curves report={report} />
         <Fold id="single-runs" title={report.runs.length > 1 ? "Details of single runs" : "Details of the run"}>
           <RunPicker report={report} run={run} select={setRun} />

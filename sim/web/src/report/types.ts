@@ -90,6 +90,36 @@ export interface Run {
   traffic?: { writes: number; by_class: (Flow & { class: string })[]; by_regions: (Flow & RegionPair)[] };
   clocks?: { max_skew: number; at: number[] | null; nodes: { node: string; errors: number[] }[] };
   keys?: Key[];
+  spread?: Spread;
+}
+
+export interface Spread {
+  regions: Location[];
+  home: number[];
+  faults: { name: string; from: number; to: number }[];
+  end: number;
+  writes: SpreadWrite[];
+}
+
+export interface Location {
+  id: string;
+  city?: string;
+  latitude: number;
+  longitude: number;
+}
+
+export interface SpreadWrite {
+  at: number;
+  node: number;
+  arrived: (number | null)[];
+  absent?: NodePeriod[];
+  lost?: NodePeriod[];
+}
+
+export interface NodePeriod {
+  node: number;
+  from: number;
+  to: number | null;
 }
 
 /** The types of package sim/consistency/application. */

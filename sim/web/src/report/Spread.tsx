@@ -1,0 +1,140 @@
+// Replays how one write reached the nodes, on a map for each variant.
+
+import { useMemo, useState } from "preact/hooks";
+import { time } from "../chart/units";
+import { Card, Select } from "../controls";
+import { reducedMotion } from "../features";
+import { list } from "../format";
+import { useFrames } from "../hooks";
+import { variantName } from "./assertions";
+import { choicesOf, faultsAt, healedBy, pace, slowest, statesAt, steps, waits, type Replay, type State } from "./replay";
+import { regionName, SpreadMap } from "./SpreadMap";
+import type { Run } from "./types";
+
+const replayLength = 8000; // ms
+/** A caption names this many regions, and this many faults. */
+const maxNames = 3;
+
+const originOf = ({ spread, write }: Replay) => regionName(spread.regions[spread.home[write.node]]);
+const nameOf = (replay: Replay) => `from ${originOf(replay)} at ${time(replay.write.at)}`;
+
+/** Says where the write is missing, or how long it took. */
+function progress({ spread, write }: Replay, states: State[], after: number): string {
+  const took = Math.max(...waits(write));
+  const regions = [...new Set(spread.home.filter((_, node) => states[node] === "lacks"))];
+  if (regions.length === 0) return `It took ${time(took)}.`;
+  const where = regions.length > maxNames ? `${regions.length} regions` : list(regions.map((r) => spread.regions[r].id));
+  return after >= spread.end - write.at ? `The run ended without it in ${where}.` : `It is missing in ${where}.`;
+}
+
+function describeFaults(state: string, names: string[]): string {
+  const more = names.length > maxNames ? [`${names.length - maxNames} more`] : [];
+  return names.length > 0 ? `${state}: ${[...names.slice(0, maxNames), ...more].join("; ")}.` : "";
+}
+
+function Figure({ run, replay, after, differs }: { run: Run; replay: Replay; after: number; differs: boolean }) {
+  const states = statesAt(replay.write, after);
+  const count = (state: State) => states.filter((s) => s === state).length;
+  const active = describeFaults("Active", faultsAt(replay, after));
+  const which = differs ? nameOf(replay) : `from ${originOf(replay)}`;
+  return (
+    <figure>
+      {run.variant && <h3>{variantName(run)}</h3>}
+      <SpreadMap replay={replay} states={states} />
+      <figcaption>
+        <span>
+          {`The write ${which} is on ${count("has")} of ${count("has") + count("lacks")} nodes. `}
+          {progress(replay, states, after)}
+        </span>{" "}
+        <span class={active ? "bad" : "good"}>{active || describeFaults("Ended", healedBy(replay, after))}</span>
+      </figcaption>
+    </figure>
+  );
+}
+
+function Legend({ hasAbsent }: { hasAbsent: boolean }) {
+  const entries = [
+    ["writer", "written here"],
+    ["has", "has the write"],
+    ["lacks", "lacks it"],
+    ...(hasAbsent ? [["absent", "joins later or has left"]] : []),
+  ];
+  return (
+    <ul class="dots">
+      {entries.map(([look, meaning]) => (
+        <li>
+          <svg viewBox="-7 -7 14 14" aria-hidden="true">
+            <circle class={look} r="5" />
+          </svg>
+          {meaning}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** Each of the runs must have a spread. `variants` is the number of variants in the whole report. */
+export function Spread({ runs, variants }: { runs: Run[]; variants: number }) {
+  const choices = useMemo(() => choicesOf(runs.map((run) => run.spread!)), []);
+  const [replays, setReplays] = useState(() => slowest(choices));
+  const { times, still } = useMemo(() => pace(replays), [replays]);
+  const [position, setPosition] = useState(still);
+  const [playing, setPlaying] = useState(false);
+  const [atStill, setAtStill] = useState(true);
+
+  function seek(to: number, plays = false) {
+    setPosition(Math.min(to, steps));
+    setPlaying(plays && to < steps);
+    setAtStill(false);
+  }
+  function choose(chosen: Replay[]) {
+    setReplays(chosen);
+    seek(pace(chosen).still);
+    setAtStill(true);
+  }
+  useFrames(playing, (elapsed) => seek(position + (steps * elapsed) / replayLength, true));
+
+  const step = Math.round(position);
+  const elapsed = `${step === 0 ? "0 ms" : time(times[step])} after the write`;
+  const rewinds = atStill || position === steps;
+  const about = [
+    "A dot is a node, and the slider shortens long waits. One write is only an example",
+    choices.length > 1 ? `: this begins with the slowest of ${choices.length} from seed ${runs[0].seed}.` : ".",
+    runs.length < variants ? ` Only ${runs.length} of the ${variants} variants have a map; select others with --variant.` : "",
+  ];
+  const differs = new Set(replays.map(nameOf)).size > 1;
+  const latest = (choice: Replay[]) => choice.reduce((a, b) => (b.write.at > a.write.at ? b : a));
+  return (
+    <Card id="spread" title="Watch a write spread" about={about.join("")}>
+      <div class="row">
+        {reducedMotion() ? (
+          <button class="primary" onClick={() => seek(rewinds ? 0 : position + steps / 10)}>
+            Step
+          </button>
+        ) : (
+          <button class="primary" onClick={() => seek(rewinds ? 0 : position, !playing)}>
+            {playing ? "Pause" : "Play"}
+          </button>
+        )}
+        <Select label="Write" options={choices} value={replays} set={choose} name={(choice) => nameOf(latest(choice))} />
+        <label class="field time">
+          {elapsed}
+          <input
+            type="range"
+            aria-label="Time"
+            aria-valuetext={elapsed}
+            max={steps}
+            value={step}
+            onInput={(e) => seek(e.currentTarget.valueAsNumber)}
+          />
+        </label>
+      </div>
+      <Legend hasAbsent={replays.some((r) => r.write.absent)} />
+      <div class="maps" aria-live={playing || runs.length > 1 ? "off" : "polite"}>
+        {runs.map((run, i) => (
+          <Figure run={run} replay={replays[i]} after={times[step]} differs={differs} />
+        ))}
+      </div>
+    </Card>
+  );
+}

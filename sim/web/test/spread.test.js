@@ -1,0 +1,77 @@
+// Tests the report's card "Watch a write spread".
+
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import test from "node:test";
+import { button, directory, field, look, openReport, phone, press, sees } from "./harness.js";
+
+const threeRegions = "topology: {regions: [{id: us-east, nodes: 3}, {id: eu-west, nodes: 2}, {id: ap-northeast, nodes: 2}]}";
+const fromAmerica = "workload: {weights: {us-east: 1}}";
+const isolation = "faults: {at: 2s, for: 6s, do: net.isolate, on: ap-northeast}";
+
+async function openCard(t, lines, options) {
+  const file = join(await directory(t), "test.yaml");
+  await writeFile(file, ["scenario: v1", "name: test", "time: 12s", ...lines].join("\n"));
+  const page = await openReport(t, file, options);
+  await page.locator("h1").waitFor();
+  return page.locator("#spread");
+}
+
+const dots = (card, state) => card.locator(`.maps .${state}`).count();
+
+test("a write waits at a partition, and the keyboard moves it on", async (t) => {
+  const card = await openCard(t, [threeRegions, fromAmerica, isolation]);
+  await sees(card, "The write from us-east is on 5 of 7 nodes. It is missing in ap-northeast.");
+  await sees(card, "Active: isolation on ap-northeast.");
+  assert.deepEqual([await dots(card, "has"), await dots(card, "lacks")], [5, 2]);
+  assert.deepEqual(await card.locator("text").allTextContents(), ["us-east", "eu-west", "ap-northeast"]);
+  await look(card.page(), "spread");
+
+  await field(card, "Time").press("End");
+  await sees(card, /7 of 7 nodes. It took [5-7][.\d]* s/);
+  await sees(card, "Ended: isolation on ap-northeast.");
+  assert.equal(await button(card, "Play").count(), 0, "nothing plays under reduced motion");
+  await button(card, "Step").press("Enter");
+  await sees(card, "0 of 7 nodes");
+  await field(card, "Write").press("Home");
+  await field(card, "Time").press("End");
+  await sees(card, /It took 7\d[.\d]* ms/); // half of the round trip of 149 ms
+});
+
+test("the replay runs to its end on a dark phone", async (t) => {
+  const options = { ...phone, colorScheme: "dark", reducedMotion: "no-preference" };
+  const card = await openCard(t, [threeRegions, fromAmerica, isolation], options);
+  await look(card.page(), "spread-phone");
+  await press(card, "Play");
+  await sees(card, "7 of 7 nodes");
+  await button(card, "Play").waitFor();
+});
+
+test("a lost write is the slowest, and a later node does not count", async (t) => {
+  const card = await openCard(t, [
+    "topology: {regions: [us-east, eu-west, ap-northeast, ap-south, sa-east]}",
+    fromAmerica,
+    "faults:",
+    "  - {at: 2s, for: 7s, do: net.isolate, on: us-east}",
+    "  - {at: 8s, for: 2s, do: proc.wipe, on: us-east}",
+    "  - {at: 3s, do: member.join, on: sa-east}",
+  ]);
+  await field(card, "Time").press("End");
+  await sees(card, "is on 0 of 4 nodes. The run ended without it");
+  assert.equal(await dots(card, "absent"), 1);
+});
+
+test("the slowest write is chosen across the variants, and those without a map are counted", async (t) => {
+  const lengths = Array.from({ length: 13 }, (_, i) => `${i / 4}s`);
+  const fault = 'faults: {at: 5s, for: "${length}", do: net.isolate, on: ap-northeast}';
+  const card = await openCard(t, [threeRegions, fromAmerica, `vary: {length: [${lengths}]}`, fault]);
+  await sees(card, "Only 12 of the 13 variants have a map");
+  await sees(card.locator("figure").first(), "7 of 7 nodes");
+  await sees(card.locator("figure").last(), "5 of 7 nodes");
+});
+
+test("regions without a location get no map", async (t) => {
+  const card = await openCard(t, ["topology: {regions: [a, b]}", "network: {matrix_rtt_ms: {a-b: 50}}"]);
+  assert.equal(await card.count(), 0);
+});
