@@ -64,7 +64,7 @@ func (t *Table) Poll(now clock.Reading) []store.NodeID {
 		current = disputed
 	}
 	if current != outvoted {
-		t.noteWin(now, votes)
+		t.recordNotOutvoted(now, votes)
 	}
 
 	if !t.polls.isDue(now.Mono, current) {

@@ -25,10 +25,10 @@ type Table struct {
 	unbounded []store.NodeID // the peers whose statuses are late and that have no upper bound
 	cached    cachedTally
 
-	presumed presumption
-	verdict  *verdict // nil unless the local clock is known to have jumped ahead
-	vouched  interval // the local clock when it last won with two agreeing peers, or zero
-	polls    pollSchedule
+	byDefault  defaultVote
+	jump       *confirmedJump // nil unless the local clock is known to have jumped ahead
+	lastAgreed interval       // the local clock when two peers last agreed and it was not outvoted, or zero
+	polls      pollSchedule
 }
 
 // NewTable returns an empty table, which accepts offsets up to tolerance. It assumes that every
@@ -50,7 +50,7 @@ func (t *Table) find(id store.NodeID) (int, bool) {
 // force. A node whose clock jumps ahead therefore notices it even if it can hear its peers but not
 // reach them.
 func (t *Table) Add(now clock.Reading, id store.NodeID, wall int64) (needsProbe bool) {
-	t.checkWitness(now, id, wall)
+	t.recheckJump(now, id, wall)
 	if time.Duration(now.Wall-wall) <= t.usualDelay {
 		t.replace(now, id, intervalAt(now, wall, t.usualDelay))
 		return false
@@ -80,7 +80,7 @@ func (t *Table) AddProbe(now clock.Reading, id store.NodeID, sent time.Duration,
 	if roundTrip < 0 {
 		return // an earlier process has sent the request
 	}
-	t.checkWitness(now, id, wall)
+	t.recheckJump(now, id, wall)
 	measured := intervalAt(now, wall, max(roundTrip, t.usualDelay))
 	t.replace(now, id, measured)
 	t.confirmJump(now, id, sent, measured)
