@@ -21,5 +21,5 @@
 // queue, they deliver data in bursts; see burst.go.
 //
 // The package only counts bytes. Package gossip decides what to send, and what to send again. All
-// times are values of clock.Reading.Mono.
+// times are values of clock.Reading.Mono. DESIGN.md has the rules of both, and their limits.
 package congestion
