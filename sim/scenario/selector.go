@@ -57,7 +57,7 @@ func (p *planner) refuse(m mention, format string, args ...any) {
 // after an error, and if a variable turns the fault off by drawing no node.
 //
 // A random side is drawn from the machines that are on no other side, except that "all" leaves room
-// for it. Of five machines, all_but(random(2)) draws three, and so complements random(2).
+// for it. Of five such machines, all_but(random(2)) draws three, and so complements random(2).
 func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 	sides := make([][]int, len(mentions))
 	var taken []int
@@ -70,7 +70,8 @@ func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 			taken = append(taken, sides[i]...)
 		}
 	}
-	if slices.ContainsFunc(mentions, p.drawsNobody) {
+	pool := len(without(p.all(), taken))
+	if slices.ContainsFunc(mentions, func(m mention) bool { return p.drawsNobody(m, pool) }) {
 		return nil
 	}
 	for i, m := range mentions {
@@ -78,7 +79,7 @@ func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 			continue
 		}
 		free := without(p.shuffled(m.owner, p.seed, id), taken)
-		count := p.randomCount(m)
+		count := p.randomCount(m, pool)
 		if strings.Contains(m.selector, "%") && count == len(free)+1 && count > 1 {
 			count-- // two halves of an odd number are both rounded up
 		}
@@ -97,8 +98,8 @@ func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 
 // drawsNobody reports whether m is random and selects no machine, which only a variable may ask
 // for.
-func (p *planner) drawsNobody(m mention) bool {
-	if !m.isRandom() || p.randomCount(m) > 0 {
+func (p *planner) drawsNobody(m mention, pool int) bool {
+	if !m.isRandom() || p.randomCount(m, pool) > 0 {
 		return false
 	}
 	if !hasVariable(m.value) {
@@ -107,11 +108,12 @@ func (p *planner) drawsNobody(m mention) bool {
 	return true
 }
 
-// randomCount returns how many machines a random selector draws.
-func (p *planner) randomCount(m mention) int {
+// randomCount returns how many machines a random selector draws. pool is the number of machines
+// that the fault does not name otherwise.
+func (p *planner) randomCount(m mention, pool int) int {
 	nodes := len(p.names)
 	if inner, ok := m.complement(); ok {
-		return nodes - p.randomCount(inner)
+		return max(pool-p.randomCount(inner, pool), 0)
 	}
 	amount, ok := call(m.selector, "random")
 	if count, err := strconv.Atoi(amount); ok && err == nil && 0 <= count && count <= nodes {

@@ -135,6 +135,7 @@ func TestSidesOfAFaultDoNotOverlap(t *testing.T) {
 		{"majority", "minority"}:            {3, 2},
 		{"random(1)", "random(1)"}:          {1, 1},
 		{"random(1)", "fra-1"}:              {1, 1},
+		{"fra-1", "all_but(random(1))"}:     {1, 3},
 		{"random(2)", "minority"}:           {2, 2},
 		{"all_but(random(2))", "random(2)"}: {3, 2},
 		{"random(50%)", "random(50%)"}:      {3, 2},
