@@ -94,3 +94,11 @@ func TestLiftedLimitDoesNotPassConverged(t *testing.T) {
 	wantCode(t, run(t, text+"faults: {do: net.bandwidth, rate: 0.2Mbit}"), scenario.Coverage)
 	wantCode(t, run(t, text+"faults: {do: net.bandwidth, rate: 2Mbit}"), scenario.Passed)
 }
+
+func TestPartitionThatEndsWithTheRunDoesNotPassConverged(t *testing.T) {
+	const limit = "{expect: converged, le: 35s}"
+	text := steadyWriter(10) + "time: 25s\n"
+	wantVerdicts(t, text+longCut, map[string][]string{limit: {"not checked", "set time.run to at least 1m"}})
+	// Without for, no length would be enough.
+	mustHold(t, text+"faults: {at: 5s, do: net.cut, on: b}\nassert: "+limit)
+}
