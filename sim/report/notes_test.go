@@ -35,6 +35,7 @@ func TestSummarySaysThatManyWritesFailed(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"puts fail", puts + down + asks, aThird},
 		{"deletes fail", strings.Replace(puts, "put", "delete", 1) + down + asks, aThird},
+		{"increments fail at their reads", "workload: {arrival: 100/s, counter: true}\n" + down + asks, aThird},
 		{"under a tenth fail", puts + asks + "vary: {x: [1s]}\n" + sweep, none},
 		{"two variants lose more", puts + asks + "vary: {x: [0s, 8s, 4s]}\n" + sweep, `^(2[7-9]|3[0-3]).* with x=8s, the worst of 2 [^\n]*$`},
 		{"the file measures them", puts + down + "assert: {measure: availability, by: region}", none},

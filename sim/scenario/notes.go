@@ -67,7 +67,10 @@ func (r *Run) overtakesPushes(a Assertion) bool {
 		return false
 	}
 	median := &Assertion{Permille: thousand / 2, Reach: a.Reach}
-	arrived := r.propagation("", median.reach()).Quantile(median.quantile()).Value
+	if a.Scope != nil { // push_time can select only a period
+		median.Scope = &consistency.Scope{From: a.Scope.From, To: a.Scope.To}
+	}
+	arrived := r.within(median.Scope).propagation("", median.reach()).Quantile(median.quantile()).Value
 	return r.pushTime(median).Value > arrived+arrived/4
 }
 
@@ -98,14 +101,24 @@ func (r *Run) FailedWrites() FailedWrites {
 	return all
 }
 
-// failedWrites counts the writes of one kind, or of both kinds if kind is empty.
+// failedWrites counts the writes of one kind, or of both kinds if kind is empty. If all clients
+// increment counters, a failed read counts too, because the write that it prepares is never sent.
 func (r *Run) failedWrites(kind string) (w FailedWrites) {
-	counts := func(k consistency.Kind) bool { return k.IsWrite() && (kind == "" || k.String() == kind) }
+	workloads := r.Case.Config.Workloads
+	onlyCounters := workloads != nil && !slices.ContainsFunc(workloads, func(w sim.Workload) bool { return !w.Counter })
+	counts := func(k consistency.Kind) bool {
+		return (k.IsWrite() || onlyCounters) && (kind == "" || k.String() == kind)
+	}
 	regions, refusals, _ := r.Index.Availability()
 	for _, region := range regions {
-		if counts(region.Kind) {
-			w.Of += region.Asked
-			w.Failed += region.Asked - region.Answered
+		if !counts(region.Kind) {
+			continue
+		}
+		failed := region.Asked - region.Answered
+		w.Failed += failed
+		w.Of += failed
+		if region.Kind.IsWrite() {
+			w.Of += region.Answered
 		}
 	}
 	w.Reason, _ = commonestReason(refusals, counts)
