@@ -26,6 +26,7 @@ func reportOf(text string) *Report {
 func TestSummarySaysThatManyWritesFailed(t *testing.T) {
 	const (
 		puts   = "workload: {arrival: 100/s, mix: {put: 100%}}\n"
+		mixed  = "workload: {arrival: 200/s, mix: {get: 20%, put: 40%, delete: 40%}}\n"
 		down   = "faults: {do: proc.crash, on: tokyo}\n"
 		asks   = "assert: {measure: conflicts}\n"
 		sweep  = `faults: {for: "${x}", do: proc.crash, on: tokyo}`
@@ -39,6 +40,8 @@ func TestSummarySaysThatManyWritesFailed(t *testing.T) {
 		{"under a tenth fail", puts + asks + "vary: {x: [1s]}\n" + sweep, none},
 		{"two variants lose more", puts + asks + "vary: {x: [0s, 8s, 4s]}\n" + sweep, `^(2[7-9]|3[0-3]).* with x=8s, the worst of 2 [^\n]*$`},
 		{"the file measures them", puts + down + "assert: {measure: availability, by: region}", none},
+		{"it measures puts beside deletes", mixed + down + "assert: {measure: availability, kind: put}", none},
+		{"it measures only reads", mixed + down + "assert: {measure: availability, kind: get}", aThird},
 		{"it measures another region", puts + down + "assert: {measure: availability, on: fra}", aThird},
 		{"it asserts a property", puts + down + "assert: {always: no_lww_inversion}", aThird},
 		{"the overview shows them", puts + down, none},

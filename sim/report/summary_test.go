@@ -185,11 +185,14 @@ func TestShardsKeepEnoughDetails(t *testing.T) {
 
 func TestSummaryAccountsForEverySample(t *testing.T) {
 	complete := scenario.Measurement{Value: 1, Unit: "s", Of: 10}
+	bound := scenario.Measurement{Value: 3, Unit: "s", Of: 10, Missing: 7, Fate: "never arrived", Censored: true}
 	for want, runs := range map[string][]scenario.Measurement{
 		`"Time" has values that were not measured: no such write`: {complete, {NotMeasured: "no such write"}},
-		"Time   not measured":           {{NotMeasured: "only the simulator can measure this"}},
-		"1 ± 0 s (1 of 20 failed)":      {complete, {Value: 1, Of: 10, Missing: 1, Fate: "failed"}},
-		"> 2 s (7 of 20 never arrived)": {complete, {Value: 3, Of: 10, Missing: 7, Fate: "never arrived", Censored: true}},
+		"Time   not measured":            {{NotMeasured: "only the simulator can measure this"}},
+		"1 ± 0 s (1 of 20 failed)":       {complete, {Value: 1, Of: 10, Missing: 1, Fate: "failed"}},
+		"> 3 s (14 of 20 never arrived)": {bound, bound},
+
+		"> 2 s (lowest seed: 1 s; 7 of 20 never arrived)": {complete, bound},
 	} {
 		r := &Report{}
 		for _, m := range runs {

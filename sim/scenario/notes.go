@@ -94,8 +94,10 @@ func (r *Run) FailedWrites() FailedWrites {
 	all.Unseen = all.Failed
 	for _, a := range r.Case.Asserts {
 		if a.Subject == "latency" || strings.TrimSuffix(a.Subject, ".violated") == "availability" {
-			seen := r.within(a.Scope).failedWrites(a.Kind).Failed
-			all.Unseen = min(all.Unseen, all.Failed-seen)
+			scoped := r.within(a.Scope)
+			if scoped.failedWrites(a.Kind).Failed > 0 { // failed puts speak for the deletes too
+				all.Unseen = min(all.Unseen, all.Failed-scoped.failedWrites("").Failed)
+			}
 		}
 	}
 	return all
