@@ -1,6 +1,7 @@
 package membership_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -113,5 +114,21 @@ func TestDepartedMembersCanBeForgotten(t *testing.T) {
 	}
 	if !runUntilRemoved(time.Minute) {
 		t.Errorf("the members are still %v", asked.disk.Epoch.Members)
+	}
+}
+
+func TestSurvivorThatMissedTheRecoveryIsTold(t *testing.T) {
+	old := epochOf(4, "b", "b", "lost")
+	successor := epochOf(6, "b", "a", "b")
+	successor.Cluster = 9
+	successor.Recovery = membership.Recovery{Replaces: []uint64{old.Cluster}, Epoch: 5}
+	for from, want := range map[store.NodeID]bool{"b": true, "lost": false} {
+		a := restart(membership.HardState{Epoch: successor})
+		a.TakeMessages()
+		a.Receive(bootedAt, from, &membership.Message{Step: membership.Decided, Value: old})
+		told := slices.ContainsFunc(a.TakeMessages(), func(env membership.Envelope) bool { return env.Message.Step == membership.Decided })
+		if told != want {
+			t.Errorf("%s gets the new epoch in response to the old one: %t, want %t", from, told, want)
+		}
 	}
 }
