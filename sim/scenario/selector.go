@@ -74,15 +74,14 @@ func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 	if slices.ContainsFunc(mentions, func(m mention) bool { return p.drawsNobody(m, pool) }) {
 		return nil
 	}
+	var earlier int64
 	for i, m := range mentions {
 		if !m.isRandom() {
 			continue
 		}
 		free := without(p.shuffled(m.owner, p.seed, id), taken)
-		count := p.randomCount(m, pool)
-		if strings.Contains(m.selector, "%") && count == len(free)+1 && count > 1 {
-			count-- // two halves of an odd number are both rounded up
-		}
+		count, share := p.randomCount(m, pool, earlier)
+		earlier += share
 		if count > len(free) {
 			p.refuse(m, "but its other selectors leave only %d of the %d nodes: draw fewer", len(free), len(p.names))
 			return nil
@@ -99,7 +98,10 @@ func (p *planner) sides(id uint64, mentions ...mention) [][]int {
 // drawsNobody reports whether m is random and selects no machine, which only a variable may ask
 // for.
 func (p *planner) drawsNobody(m mention, pool int) bool {
-	if !m.isRandom() || p.randomCount(m, pool) > 0 {
+	if !m.isRandom() {
+		return false
+	}
+	if count, _ := p.randomCount(m, pool, 0); count > 0 {
 		return false
 	}
 	if !hasVariable(m.value) {
@@ -108,27 +110,31 @@ func (p *planner) drawsNobody(m mention, pool int) bool {
 	return true
 }
 
-// randomCount returns how many machines a random selector draws. pool is the number of machines
-// that the fault does not name otherwise.
-func (p *planner) randomCount(m mention, pool int) int {
+// randomCount returns how many machines a random selector draws, and its percentage in millionths
+// if it has one. pool is the number of machines that the fault does not name otherwise.
+//
+// earlier is the sum of the fault's earlier percentages. Rounding such sums makes 33%, 33% and 34%
+// of ten machines 3, 4 and 3. Rounding each would leave a machine to relay across the partition.
+func (p *planner) randomCount(m mention, pool int, earlier int64) (count int, share int64) {
 	nodes := len(p.names)
 	if inner, ok := m.complement(); ok {
-		return max(pool-p.randomCount(inner, pool), 0)
+		count, _ = p.randomCount(inner, pool, 0)
+		return max(pool-count, 0), 0
 	}
 	amount, ok := call(m.selector, "random")
 	if count, err := strconv.Atoi(amount); ok && err == nil && 0 <= count && count <= nodes {
-		return count
+		return count, 0
 	}
 	share, err := millionths.read(amount)
 	if !ok || err != nil || !strings.HasSuffix(amount, "%") || share < 0 || share > million {
 		p.refuse(m, "want random(1) to random(%d), or a percentage up to random(100%%)", nodes)
-		return 0
+		return 0, 0
 	}
 	if share == 0 {
-		return 0
+		return 0, 0
 	}
-	nearest := (nodes*int(share) + million/2) / million
-	return max(nearest, 1)
+	nearest := func(share int64) int { return int((int64(nodes)*share + million/2) / million) }
+	return max(nearest(earlier+share)-nearest(earlier), 1), share
 }
 
 // pick returns the sorted machines of a selector that is not random.

@@ -179,3 +179,29 @@ func TestImpossibleSelectorsAreRefused(t *testing.T) {
 		wantError(t, err, want)
 	}
 }
+
+func TestPercentagesThatAddUpCoverAllNodes(t *testing.T) {
+	for _, groups := range []string{"random(33%), random(33%), random(34%)", "random(25%), random(25%), random(25%), random(25%)"} {
+		for nodes := 4; nodes <= 13; nodes++ {
+			topology := fmt.Sprintf("scenario: v1\nname: x\ntopology: {regions: [{id: fra, nodes: %d}]}\n", nodes)
+			got := firstCase(t, topology+"faults: {do: net.partition, groups: ["+groups+"]}").Config.Faults[0].Groups
+			if len(slices.Concat(got...)) != nodes {
+				t.Errorf("%s of %d nodes are %v", groups, nodes, got)
+			}
+		}
+	}
+}
+
+func TestWhenKeepsASelectorOutOfASmallVariant(t *testing.T) {
+	f := parse(t, `scenario: v1
+name: x
+vary: {n: [1, 3]}
+topology: {regions: [{id: fra, nodes: "${n}"}]}
+faults: {do: proc.crash, on: minority, when: {n: 3}}
+assert: {measure: availability, on: minority, when: {n: 3}}`)
+	for want, v := range f.Variants {
+		if got := len(mustCase(t, f, v, 1).Config.Faults); got != want {
+			t.Errorf("%v has %d faults, want %d", v, got, want)
+		}
+	}
+}
