@@ -44,7 +44,9 @@ func TestSummarySaysThatManyWritesFailed(t *testing.T) {
 		{"it measures only reads", mixed + down + "assert: {measure: availability, kind: get}", aThird},
 		{"it measures another region", puts + down + "assert: {measure: availability, on: fra}", aThird},
 		{"it asserts a property", puts + down + "assert: {always: no_lww_inversion}", aThird},
-		{"the overview shows them", puts + down, none},
+		{"it measures the latency of all requests", mixed + down + "assert: {measure: latency}", aThird},
+		{"it measures that of puts", mixed + down + "assert: {measure: latency, kind: put}", none},
+		{"it asks nothing", puts + down, aThird},
 	} {
 		if got := strings.Join(reportOf(tt.text).Summary.Notes, "\n"); !regexp.MustCompile(tt.want).MatchString(got) {
 			t.Errorf("%s: the notes are %q, want %s", tt.name, got, tt.want)

@@ -99,6 +99,8 @@ func TestPartitionThatEndsWithTheRunDoesNotPassConverged(t *testing.T) {
 	const limit = "{expect: converged, le: 35s}"
 	text := steadyWriter(10) + "time: 25s\n"
 	wantVerdicts(t, text+longCut, map[string][]string{limit: {"not checked", "set time.run to at least 1m"}})
+	const beside = "time: 8s\nfaults: [{at: 2s, for: 6s, do: net.cut, on: b}, {do: net.delay, by: 500ms}]\n"
+	wantVerdicts(t, far+beside, map[string][]string{limit: {"not checked"}})
 	// Without for, no length would be enough.
 	mustHold(t, text+"faults: {at: 5s, do: net.cut, on: b}\nassert: "+limit)
 }

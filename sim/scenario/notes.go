@@ -87,13 +87,12 @@ type FailedWrites struct {
 // FailedWrites returns the failed writes of r.
 func (r *Run) FailedWrites() FailedWrites {
 	all := r.failedWrites("")
-	isQuestion := func(a Assertion) bool { return a.Subject != Contract }
-	if all.Failed == 0 || r.Case.Config.Script != nil || !slices.ContainsFunc(r.Case.Asserts, isQuestion) {
-		return all // the transcript or the Overview shows them
+	if all.Failed == 0 || r.Case.Config.Script != nil || r.Case.Scenario == "" {
+		return all // a transcript shows them, and a random run asks no question
 	}
 	all.Unseen = all.Failed
 	for _, a := range r.Case.Asserts {
-		if a.Subject == "latency" || strings.TrimSuffix(a.Subject, ".violated") == "availability" {
+		if (a.Subject == "latency" && a.Kind != "") || strings.TrimSuffix(a.Subject, ".violated") == "availability" {
 			scoped := r.within(a.Scope)
 			if scoped.failedWrites(a.Kind).Failed > 0 { // failed puts speak for the deletes too
 				all.Unseen = min(all.Unseen, all.Failed-scoped.failedWrites("").Failed)
