@@ -261,7 +261,8 @@ func refusedVerdict(requests string, refusal *kv.Error) verdict {
 	if refusal.Code == kv.CodeNamespaceNotFound {
 		remedy = "have it use the namespace in $HEARSAY_NAMESPACE_ID"
 	}
-	return uncheckedVerdict("none of its %s succeeded, and a node refused one with %d (%s); %s", requests, refusal.Status, refusal.Reason, remedy)
+	return uncheckedVerdict("none of its %s succeeded under the faults, and a node refused one with %d (%s); %s",
+		requests, refusal.Status, refusal.Reason, remedy)
 }
 
 // verdict judges the command under the faults of cfg. ended is the time of the run at which it
@@ -295,11 +296,11 @@ func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, recording 
 		return uncheckedVerdict("it ended %v after its first request, before the last fault began; "+
 			"have it work for $HEARSAY_RUN_SECONDS, or begin the faults earlier", after)
 	case exposure == proxy.OutsideFault:
-		return uncheckedVerdict("it sent no request while a fault was active; " +
+		return uncheckedVerdict("it sent no valid request while a fault was active; " +
 			"have it work for $HEARSAY_RUN_SECONDS, or make the faults longer")
 	case exposure == proxy.OutOfReach:
 		return uncheckedVerdict("it missed faults, because they acted neither in nor between the regions that it used; " +
-			"run it in each region, with the URLs in $HEARSAY_URLS_REGION")
+			"have it send valid requests in each region, with the URLs in $HEARSAY_URLS_REGION")
 	case exposure == proxy.Spared:
 		return uncheckedVerdict("the client faults hit none of its requests; apply them to the nodes that it uses, or raise their p")
 	}

@@ -24,7 +24,7 @@ func TestCommandMustMeetAFault(t *testing.T) {
 		{"ends before the first fault", proxy.OutsideFault, 9, false, "unchecked: it ended"},
 		{"ends before the last fault", proxy.MetFault, 24, false, "unchecked: it ended"},
 		{"stays on one side of a cut", proxy.OutOfReach, 30, false, "unchecked: it missed faults"},
-		{"is idle during the fault", proxy.OutsideFault, 30, false, "unchecked: it sent no request while"},
+		{"is idle during the fault", proxy.OutsideFault, 30, false, "unchecked: it sent no valid request while"},
 		{"is spared by the client faults", proxy.Spared, 30, false, "unchecked: the client faults hit none"},
 		{"uses no keys", proxy.NoKeys, 30, false, "unchecked: none of its requests read or wrote a key"},
 		{"outlasts its grace", proxy.MetFault, 30, true, "failed: it was still running"},

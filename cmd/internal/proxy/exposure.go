@@ -19,7 +19,7 @@ type Exposure uint8
 const (
 	NoRequest    Exposure = iota
 	NoKeys                // it neither read nor wrote keys
-	OutsideFault          // no fault was active
+	OutsideFault          // no fault was active, or the request was invalid
 	OutOfReach            // the active faults, or all network faults, acted outside the regions that the application used
 	Spared                // only client faults could have hit it, and they did not
 	MetFault
@@ -37,7 +37,7 @@ func (p *Proxy) exposure(requests []request, omitted uint64) (greatest Exposure)
 	reachesNetwork := slices.ContainsFunc(near, isNetwork)
 	for _, r := range requests {
 		greatest = max(greatest, r.exposure(p.cfg.Faults, near))
-		reachesNetwork = reachesNetwork || r.global
+		reachesNetwork = reachesNetwork || (r.global && r.invalid == nil)
 	}
 	if slices.ContainsFunc(p.cfg.Faults, isNetwork) && !reachesNetwork {
 		return min(greatest, OutOfReach) // a reset connection must not pass for a test of a partition
@@ -52,7 +52,7 @@ func (p *Proxy) machinesOfUsedRegions() (machines []int) {
 	defer p.mu.Unlock()
 	regions := map[int]bool{}
 	for machine, region := range p.cfg.Home {
-		if p.used[machine] {
+		if p.used[machine] > 0 {
 			regions[region] = true
 		}
 	}
@@ -85,6 +85,8 @@ func (r *request) exposure(all, near []sim.Fault) Exposure {
 	switch {
 	case r.target == noKey:
 		return NoKeys
+	case r.invalid != nil:
+		return OutsideFault
 	case len(r.faults) > 0, slices.ContainsFunc(near, isActiveAtNodes):
 		return MetFault
 	case slices.ContainsFunc(near, isActive):

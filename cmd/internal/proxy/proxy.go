@@ -90,7 +90,7 @@ type Proxy struct {
 	requests []request // in the order in which they began
 	total    uint64    // includes the requests that were not recorded
 	room     int       // how many more bytes may be recorded
-	used     []bool    // by machine: whether it got a request for keys, recorded or not
+	used     []int     // by machine: its requests for keys, recorded or not, unless they were invalid
 }
 
 // Start starts a proxy. The caller must close it.
@@ -101,7 +101,7 @@ func Start(cfg Config) (*Proxy, error) {
 		inFlight: make(chan struct{}, maxInFlight),
 		began:    make(chan struct{}),
 		room:     maxRecorded,
-		used:     make([]bool, len(cfg.Nodes)),
+		used:     make([]int, len(cfg.Nodes)),
 	}
 	p.origin = sync.OnceValue(func() time.Time {
 		close(p.began)
@@ -214,7 +214,7 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 	e.failure, e.call.faults = p.cfg.failure(&e.call, e.number)
 	p.total++
 	if call.target != noKey {
-		p.used[machine] = true
+		p.used[machine]++
 	}
 	// Once the room is used up it stays negative, so the recorded requests are always the first
 	// ones.
@@ -248,6 +248,9 @@ func (e *exchange) end(outcome consistency.Outcome, err error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if e.call.invalid != nil && e.call.target != noKey {
+		p.used[e.call.Node]--
+	}
 	if e.number < uint64(len(p.requests)) {
 		p.requests[e.number] = e.call
 		p.room -= len(e.call.Refusal)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/node/kv"
+	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/application"
 	"hearsay/store"
@@ -47,8 +48,8 @@ type Recording struct {
 	Own []consistency.Op
 	// Exposure is the greatest of any request.
 	Exposure Exposure
-	// RefusedWrite is the first refusal of a write as invalid, provided that no write succeeded.
-	// RefusedRead is the same for reads.
+	// RefusedWrite is the first refusal of a write as invalid, provided that no write succeeded,
+	// either at all or since the first fault began. RefusedRead is the same for reads.
 	RefusedWrite, RefusedRead *kv.Error
 }
 
@@ -58,8 +59,8 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 	requests, omitted := p.recorded()
 	result := &application.Result{Requests: len(requests), Faults: map[string]int{}, History: h, Start: p.cfg.FirstAt}
 	all := Recording{Result: result, Exposure: p.exposure(requests, omitted)}
-	all.RefusedWrite = onlyRefused(requests, consistency.Put, consistency.Delete)
-	all.RefusedRead = onlyRefused(requests, consistency.Get, consistency.List)
+	all.RefusedWrite = p.refusal(requests, consistency.Put, consistency.Delete)
+	all.RefusedRead = p.refusal(requests, consistency.Get, consistency.List)
 	note := func(n int, which string) {
 		if n > 0 {
 			result.Notes = append(result.Notes, fmt.Sprintf("requests that %s: %d", which, n))
@@ -94,6 +95,15 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 	result.Sessions = sessions
 	result.Check()
 	return all
+}
+
+// refusal is like onlyRefused, but also tries the requests since the first fault by themselves. A
+// script may write its data correctly, and then start a load generator that does not.
+func (p *Proxy) refusal(requests []request, kinds ...consistency.Kind) *kv.Error {
+	tested := slices.IndexFunc(requests, func(r request) bool {
+		return slices.ContainsFunc(p.cfg.Faults, func(f sim.Fault) bool { return f.At <= r.Returned })
+	})
+	return cmp.Or(onlyRefused(requests, kinds...), onlyRefused(requests[max(tested, 0):], kinds...))
 }
 
 // onlyRefused returns the first refusal of an invalid request of the given kinds, unless another
