@@ -2,15 +2,20 @@ package experiment
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"hearsay/sim"
+	"hearsay/sim/consistency"
+	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
 
@@ -98,4 +103,37 @@ func TestShardThatDoesNotFitLeavesTheVerdictToTheMerge(t *testing.T) {
 	}
 	err := r.Merge(t.Context(), sim.Must(ReadShards(&printed)))
 	wantTooLarge(t, err, display.answer, 2)
+}
+
+// A historyWatcher notes whether the history of the first run is still in memory when the runs end.
+type historyWatcher struct {
+	listener
+	first weak.Pointer[consistency.History]
+	kept  bool
+}
+
+func (w *historyWatcher) Finished(run *scenario.Run, _ *report.Run, _ time.Duration) error {
+	w.first = cmp.Or(w.first, weak.Make(run.History))
+	return nil
+}
+
+func (w *historyWatcher) End() {
+	runtime.GC()
+	w.kept = w.first.Value() != nil
+}
+
+func TestHistoryOfTheReportGivesWayToALaterRun(t *testing.T) {
+	histories := map[string]bool{}
+	for lengths, wantKept := range map[string]bool{"[1s, 2s]": true, "[1s, 10m]": false} {
+		r, _ := runnerWithRoom(t, 32)
+		watcher := &historyWatcher{}
+		r.Display = watcher
+		if err := r.RunJob(t.Context(), largeRuns(1, lengths)); watcher.kept != wantKept {
+			t.Errorf("%s ends with the error %v, and keeps the first history: %t, want %t", lengths, err, watcher.kept, wantKept)
+		}
+		histories[string(sim.Must(os.ReadFile(filepath.Join(dataDir(r.ReportPath), HistoryFile))))] = true
+	}
+	if len(histories) != 1 {
+		t.Error("the report has another history after repeating its run")
+	}
 }

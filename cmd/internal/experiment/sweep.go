@@ -58,8 +58,8 @@ func (r *Runner) runCase(ctx context.Context, c *scenario.Case) (*scenario.Run, 
 	return c.Run(progress)
 }
 
-// collect shows a finished run and adds it to rep.
-func (r *Runner) collect(rep *Report, e execution) error {
+// collect shows a finished run and adds it to rep. repeat makes the run again, and may be nil.
+func (r *Runner) collect(rep *Report, e execution, repeat func(*report.Run) (*record, error)) error {
 	if e.err != nil {
 		return e.err
 	}
@@ -71,10 +71,14 @@ func (r *Runner) collect(rep *Report, e execution) error {
 	// The report may keep these for long, so they must not refer to the whole run.
 	original := e.original
 	saved := newRecord(e.run, rep.Data.Scenario)
-	return rep.add(result, source{
+	from := source{
 		load:   func() (*scenario.Case, error) { return &original, nil },
 		record: func() (*record, error) { return saved, nil },
-	})
+	}
+	if repeat != nil {
+		from.repeat = func() (*record, error) { return repeat(result) }
+	}
+	return rep.add(result, from)
 }
 
 // A Sweep is every variant of a scenario with every seed. Its runs are numbered from 0, seed by
@@ -126,6 +130,8 @@ func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shar
 			return cmp.Or(err, Errorf(scenario.Interrupted, "%v", &count))
 		case !lacksMemory:
 			return err
+		case jobs == 1 && rep.dropRecord():
+			continue
 		case jobs == 1:
 			count.Reason = tooLarge.Error()
 			rep.Data.Incomplete = &count
@@ -165,7 +171,9 @@ func (r *Runner) runRange(ctx context.Context, rep *Report, s *Sweep, first, end
 			interruption = cmp.Or(interruption, e.err)
 			continue // a later run may have finished
 		}
-		if err := r.collect(rep, e); err != nil {
+		n := next - uint64(len(queue))
+		repeat := func(result *report.Run) (*record, error) { return s.repeat(n, result) }
+		if err := r.collect(rep, e, repeat); err != nil {
 			return finished, err
 		}
 		if !e.run.Interrupted {
