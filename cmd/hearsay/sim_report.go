@@ -138,7 +138,11 @@ func (d *runDisplay) printActivity(now time.Time, state string, activity []strin
 	}
 	d.printedAt = now
 	d.activity = activity
-	fmt.Fprintln(d.cmd.ErrOrStderr(), strings.Join(append([]string{state}, activity...), "; "))
+	line := strings.Join(append([]string{state}, activity...), "; ")
+	if columns := terminalWidth(d.cmd.ErrOrStderr()); columns > 0 {
+		line = report.BreakLine(line, columns)
+	}
+	fmt.Fprintln(d.cmd.ErrOrStderr(), line)
 }
 
 func (d *runDisplay) Finished(run *scenario.Run, result *report.Run, took time.Duration) error {

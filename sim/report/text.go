@@ -361,6 +361,9 @@ func hang(limit int, lines ...string) (broken []string) {
 	return broken
 }
 
+// BreakLine breaks a line between words, as Summary.Text does.
+func BreakLine(line string, columns int) string { return strings.Join(hang(columns, line), "\n") }
+
 // breakLabels takes rows of a label and a value. It continues a label on further rows if it would
 // push any value beyond limit.
 func breakLabels(rows [][]string, limit int) (broken [][]string) {
