@@ -1,6 +1,10 @@
 package consistency
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // A Spread says how one write reached the nodes.
 type Spread struct {
@@ -21,22 +25,20 @@ type Receipt struct {
 	Lost []Window
 }
 
-// Spreads divides the time from begin to end into equal periods, and returns the first write of
-// each that took effect.
-func (x *Index) Spreads(begin, end time.Duration, periods int) (all []Spread) {
-	first := make([]*spreadWrite, periods)
-	for _, w := range x.spreadWrites() {
-		sent := x.h.ops[w.op].Invoked
-		if sent < int64(begin) || sent >= int64(end) {
-			continue
+// Spreads considers the writes that took effect from the first of the sorted moments on. It returns
+// the next write after each moment, or all of them if there are no more writes than moments.
+func (x *Index) Spreads(moments []time.Duration) (all []Spread) {
+	sent := func(w *spreadWrite) time.Duration { return time.Duration(x.h.ops[w.op].Invoked) }
+	writes := slices.DeleteFunc(slices.Clone(x.spreadWrites()), func(w *spreadWrite) bool { return sent(w) < moments[0] })
+	slices.SortStableFunc(writes, func(a, b *spreadWrite) int { return cmp.Compare(sent(a), sent(b)) })
+	takesAll := len(writes) <= len(moments)
+	for _, w := range writes {
+		isFirst := false
+		for len(moments) > 0 && moments[0] <= sent(w) {
+			moments = moments[1:]
+			isFirst = true
 		}
-		i := (sent - int64(begin)) * int64(periods) / int64(end-begin)
-		if first[i] == nil || sent < x.h.ops[first[i].op].Invoked {
-			first[i] = w
-		}
-	}
-	for _, w := range first {
-		if w != nil {
+		if isFirst || takesAll {
 			all = append(all, x.spread(w))
 		}
 	}

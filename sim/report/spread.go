@@ -1,8 +1,11 @@
 package report
 
 import (
+	"slices"
 	"time"
 
+	"hearsay/node/fault"
+	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
@@ -43,9 +46,7 @@ type NodePeriod struct {
 }
 
 const (
-	// spreadWrites is the number of equal periods whose first write is replayed. Choosing by time
-	// gives the variants of a seed the same writes, unless they vary the clients.
-	spreadWrites = 12
+	spreadWrites = 12 // in each run
 	// A report has at most maxMaps maps, and maxMappedNodes nodes on all of them together.
 	maxMaps        = 12
 	maxMappedNodes = 1200
@@ -74,19 +75,43 @@ func (r *analyzedRun) spread() *Spread {
 		return nil
 	}
 	s := &Spread{Regions: r.Case.Locations, Home: cfg.Topology.Home, Faults: []SpreadFault{}, End: r.since(int64(r.Result.At))}
-	for _, one := range r.Index.Spreads(r.workloadStart, cfg.For, spreadWrites) {
+	for _, one := range r.Index.Spreads(r.spreadMoments()) {
 		s.Writes = append(s.Writes, r.spreadWrite(one))
 	}
 	if s.Writes == nil {
 		return nil
 	}
 	for _, f := range r.faults() {
+		if f.Kind == (fault.MemberJoin{}).Kind().Name { // it lasts until the join, which the dots show
+			continue
+		}
 		if cfg.Core == nil { // otherwise some faults outlast the clients
 			f.To = min(f.To, r.since(int64(cfg.For)))
 		}
 		s.Faults = append(s.Faults, SpreadFault{Name: f.PlainName(), From: f.From, To: f.To})
 	}
 	return s
+}
+
+// spreadMoments returns the times whose next write is replayed. Choosing by time gives the variants
+// of a seed the same writes, unless they vary the clients or the start of a fault.
+//
+// The first is the start of the clients. The others are the middles of equal periods, or the start
+// of a fault in that period, so that a short fault is not missed.
+func (r *analyzedRun) spreadMoments() (moments []time.Duration) {
+	cfg := &r.Result.Config
+	period := (cfg.For - r.workloadStart) / (spreadWrites - 1)
+	moments = append(moments, r.workloadStart)
+	for i := range time.Duration(spreadWrites - 1) {
+		begin := r.workloadStart + i*period
+		moment := begin + period/2
+		j := slices.IndexFunc(cfg.Faults, func(f sim.Fault) bool { return begin < f.At && f.At <= begin+period })
+		if j >= 0 {
+			moment = cfg.Faults[j].At
+		}
+		moments = append(moments, moment)
+	}
+	return moments
 }
 
 func (r *analyzedRun) spreadWrite(s consistency.Spread) SpreadWrite {

@@ -80,3 +80,23 @@ func TestMapsAreBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestMapHasTheWriteThatAShortFaultHoldsBack(t *testing.T) {
+	const story = `script:
+  steps:
+    - {at: 1s, who: Ann, do: put, key: k, value: old, node: fra-1}
+    - {at: 1100ms, who: Ann, do: put, key: k, value: new, node: fra-1}
+`
+	const cut = "faults: {at: %dms, for: 400ms, do: net.isolate, on: tokyo}\n"
+	texts := []string{story + fmt.Sprintf(cut, 1090)}
+	for at := 2000; at < 3000; at += 250 {
+		texts = append(texts, "workload: {arrival: 500/s}\n"+fmt.Sprintf(cut, at))
+	}
+	for _, text := range texts {
+		s := reportOf(text).Runs[0].Spread
+		isEarlyInFault := func(w SpreadWrite) bool { return s.Faults[0].From <= w.At && w.At < s.Faults[0].From+0.05 }
+		if len(s.Writes) > spreadWrites || !slices.ContainsFunc(s.Writes, isEarlyInFault) {
+			t.Errorf("none of the %d writes comes just after the start of the fault in\n%s", len(s.Writes), text)
+		}
+	}
+}

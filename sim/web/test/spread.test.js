@@ -22,7 +22,7 @@ const dots = (card, state) => card.locator(`.maps .${state}`).count();
 
 test("a write waits at a partition, and the keyboard moves it on", async (t) => {
   const card = await openCard(t, [threeRegions, fromAmerica, isolation]);
-  await sees(card, "The write from us-east is on 5 of 7 nodes. It is missing in ap-northeast.");
+  await sees(card, "The write from us-east is on 5 of 7 nodes. The others are in ap-northeast.");
   await sees(card, "Active: isolation on ap-northeast.");
   assert.deepEqual([await dots(card, "has"), await dots(card, "lacks")], [5, 2]);
   assert.deepEqual(await card.locator("text").allTextContents(), ["us-east", "eu-west", "ap-northeast"]);
@@ -69,6 +69,16 @@ test("the slowest write is chosen across the variants, and those without a map a
   await sees(card, "Only 12 of the 13 variants have a map");
   await sees(card.locator("figure").first(), "7 of 7 nodes");
   await sees(card.locator("figure").last(), "5 of 7 nodes");
+});
+
+test("neighbouring regions have their names from the file, and hide none of each other's dots", async (t) => {
+  const regions = "[{id: a, name: Frankfurt, at: [50, 8], nodes: 3}, {id: ams, nodes: 3}, {id: lon, nodes: 3}, us-west, tokyo]";
+  const card = await openCard(t, [`topology: {regions: ${regions}}`]);
+  await sees(card, "Frankfurt (a)");
+  const boxes = await card.locator(".maps :is(.has, .lacks)").evaluateAll((all) => all.map((e) => e.getBoundingClientRect().toJSON()));
+  const overlaps = (a) => boxes.some((b) => a !== b && Math.hypot(a.x - b.x, a.y - b.y) < 0.9 * a.width);
+  assert.deepEqual([boxes.length, boxes.filter(overlaps).length], [11, 0]);
+  await look(card.page(), "spread-neighbours");
 });
 
 test("regions without a location get no map", async (t) => {

@@ -9,7 +9,7 @@ import { useFrames } from "../hooks";
 import { variantName } from "./assertions";
 import { choicesOf, faultsAt, healedBy, pace, slowest, statesAt, steps, waits, type Replay, type State } from "./replay";
 import { regionName, SpreadMap } from "./SpreadMap";
-import type { Run } from "./types";
+import type { Run, Summary } from "./types";
 
 const replayLength = 8000; // ms
 /** A caption names this many regions, and this many faults. */
@@ -23,11 +23,13 @@ function progress({ spread, write }: Replay, states: State[], after: number): st
   const took = Math.max(...waits(write));
   const regions = [...new Set(spread.home.filter((_, node) => states[node] === "lacks"))];
   if (regions.length === 0) return `It took ${time(took)}.`;
-  const where = regions.length > maxNames ? `${regions.length} regions` : list(regions.map((r) => spread.regions[r].id));
-  return after >= spread.end - write.at ? `The run ended without it in ${where}.` : `It is missing in ${where}.`;
+  const where = regions.length > maxNames ? `${regions.length} regions` : list(regions.map((r) => regionName(spread.regions[r])));
+  if (after >= spread.end - write.at) return `The run ended without it in ${where}.`;
+  return states.includes("has") ? `The others are in ${where}.` : "";
 }
 
-function describeFaults(state: string, names: string[]): string {
+function describeFaults(state: string, occurrences: string[]): string {
+  const names = [...new Set(occurrences)];
   const more = names.length > maxNames ? [`${names.length - maxNames} more`] : [];
   return names.length > 0 ? `${state}: ${[...names.slice(0, maxNames), ...more].join("; ")}.` : "";
 }
@@ -54,7 +56,7 @@ function Figure({ run, replay, after, differs }: { run: Run; replay: Replay; aft
 
 function Legend({ hasAbsent }: { hasAbsent: boolean }) {
   const entries = [
-    ["writer", "written here"],
+    ["writer", "ring: the writer’s region"],
     ["has", "has the write"],
     ["lacks", "lacks it"],
     ...(hasAbsent ? [["absent", "joins later or has left"]] : []),
@@ -73,8 +75,8 @@ function Legend({ hasAbsent }: { hasAbsent: boolean }) {
   );
 }
 
-/** Each of the runs must have a spread. `variants` is the number of variants in the whole report. */
-export function Spread({ runs, variants }: { runs: Run[]; variants: number }) {
+/** Each of the runs must have a spread. */
+export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; summary: Summary }) {
   const choices = useMemo(() => choicesOf(runs.map((run) => run.spread!)), []);
   const [replays, setReplays] = useState(() => slowest(choices));
   const { times, still } = useMemo(() => pace(replays), [replays]);
@@ -99,8 +101,9 @@ export function Spread({ runs, variants }: { runs: Run[]; variants: number }) {
   const rewinds = atStill || position === steps;
   const about = [
     "A dot is a node, and the slider shortens long waits. One write is only an example",
-    choices.length > 1 ? `: this begins with the slowest of ${choices.length} from seed ${runs[0].seed}.` : ".",
-    runs.length < variants ? ` Only ${runs.length} of the ${variants} variants have a map; select others with --variant.` : "",
+    choices.length > 1 ? `: this begins with the slowest of ${choices.length} writes from seed ${runs[0].seed}.` : ".",
+    runs.length < variants.length ? ` Only ${runs.length} of the ${variants.length} variants have a map; see --variant.` : "",
+    failure && failure.seed !== runs[0].seed ? ` To watch the run that did not pass, repeat it with --seed ${failure.seed}.` : "",
   ];
   const differs = new Set(replays.map(nameOf)).size > 1;
   const latest = (choice: Replay[]) => choice.reduce((a, b) => (b.write.at > a.write.at ? b : a));

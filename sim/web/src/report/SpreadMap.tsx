@@ -10,6 +10,8 @@ import type { Location, Spread } from "./types";
 
 /** A map of more regions, or one that is narrower than this many pixels for each, names only the writer's. */
 const named = { regions: 12, width: 50 };
+/** A map of more regions keeps each at its true place, even where they overlap. */
+const separated = 30;
 /** A map of fewer pixels is taller for its width, and has no room for a name among many regions. */
 const narrow = 500;
 const labelFont = "600 12px system-ui, sans-serif";
@@ -19,10 +21,11 @@ const leastSpan = 60;
 /** This angle packs any number of dots evenly around a point. */
 const goldenAngle = Math.PI * (3 - Math.sqrt(5));
 
-/** Names a region as the faults do, and explains an airport code. */
-export function regionName({ id, city }: Location): string {
+/** Names a region as the faults do, and adds its name from the file or the city of its airport code. */
+export function regionName({ id, name, city }: Location): string {
   const words = city?.split("-").map((word) => word.charAt(0).toUpperCase() + word.slice(1));
-  return words ? `${words.join(" ")} (${id})` : id;
+  const label = name ?? words?.join(" ");
+  return label ? `${label} (${id})` : id;
 }
 
 /** Returns where one of the dots of a place is, in diameters from its centre. A few form a ring, and more a spiral. */
@@ -37,13 +40,29 @@ function extent(values: number[]) {
   return { middle: (least + most) / 2, span: most - least };
 }
 
+/** Pushes overlapping circles apart. Each round can cause smaller overlaps with third circles, which later rounds resolve. */
+function separate(circles: (Point & { reach: number })[]) {
+  const rounds = 30;
+  for (let round = 0; round < rounds; round++) {
+    for (const [i, a] of circles.entries()) {
+      for (const b of circles.slice(i + 1)) {
+        const push = Math.max(0, a.reach + b.reach - Math.hypot(b.x - a.x, b.y - a.y)) / 2;
+        const angle = Math.atan2(b.y - a.y, b.x - a.x);
+        a.x -= push * Math.cos(angle);
+        a.y -= push * Math.sin(angle);
+        b.x += push * Math.cos(angle);
+        b.y += push * Math.sin(angle);
+      }
+    }
+  }
+}
+
 /** Places the land, the dots, and a circle around the dots of each region. */
 function arrange({ regions, home }: Spread, width: number) {
-  const placeOf = (region: number) => `${regions[region].latitude} ${regions[region].longitude}`;
-  const nodesAt = Map.groupBy(home.keys(), (node) => placeOf(home[node]));
+  const nodesAt = Map.groupBy(home.keys(), (node) => home[node]);
   const radius = clamp(width / (16 * Math.sqrt(home.length)), 1.8, 4 + width / 250);
   const reaches = regions.map((_, region) => {
-    const count = nodesAt.get(placeOf(region))!.length;
+    const count = nodesAt.get(region)!.length;
     return 2 * radius * offset(count - 1, count).distance + radius + 4;
   });
 
@@ -59,8 +78,13 @@ function arrange({ regions, home }: Spread, width: number) {
     y: origin.y - scale * r.latitude,
     reach: reaches[i],
   }));
+  if (regions.length <= separated) separate(circles);
+  for (const c of circles) {
+    c.x = clamp(c.x, c.reach, width - c.reach);
+    c.y = clamp(c.y, c.reach, height - c.reach);
+  }
   const dots = home.map((region, node): Point => {
-    const neighbours = nodesAt.get(placeOf(region))!;
+    const neighbours = nodesAt.get(region)!;
     const { distance, angle } = offset(neighbours.indexOf(node), neighbours.length);
     const { x, y } = circles[region];
     return { x: x + 2 * radius * distance * Math.sin(angle), y: y - 2 * radius * distance * Math.cos(angle) };

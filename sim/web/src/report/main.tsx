@@ -83,7 +83,7 @@ function App({ report, tool }: { report: Report; tool: string }) {
         {failure && <Explanation failure={failure} properties={report.properties} />}
         {!hasOwnPlots && !succeeded && !failure && <Overview run={run} />}
         {!resultsFirst && <Results report={report} />}
-        {mapped.length > 0 && <Spread runs={mapped} variants={report.summary.variants.length} />}
+        {mapped.length > 0 && <Spread runs={mapped} summary={report.summary} />}
         <Curves report={report} />
         <Fold id="single-runs" title={report.runs.length > 1 ? "Details of single runs" : "Details of the run"}>
           <RunPicker report={report} run={run} select={setRun} />

@@ -33,9 +33,13 @@ export function waits({ arrived, absent }: SpreadWrite): number[] {
   return all;
 }
 
-/** Returns the times at which a node changes its state. A node that waits in vain does so until the run ends. */
+/**
+ * Returns the times at which a node changes its state. A node that waits in vain does so until the run ends. A disk that is
+ * lost and restored after the write has spread does not prolong the replay.
+ */
 function changes({ spread, write }: Replay): number[] {
-  const losses = (write.lost ?? []).flatMap((p) => [p.from, p.to ?? Infinity]);
+  const took = Math.max(...waits(write));
+  const losses = (write.lost ?? []).filter((p) => p.from < took || p.to === null).flatMap((p) => [p.from, p.to ?? Infinity]);
   return [...waits(write), ...losses].map((t) => (t === Infinity ? spread.end - write.at : t));
 }
 

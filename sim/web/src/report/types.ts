@@ -33,7 +33,7 @@ export interface Summary {
   notes?: string[];
   outcome: Outcome | "missing" | "measured";
   verdict: string;
-  failure?: { message: string };
+  failure?: { seed: number; message: string };
 }
 
 export interface Metric {
@@ -103,6 +103,7 @@ export interface Spread {
 
 export interface Location {
   id: string;
+  name?: string;
   city?: string;
   latitude: number;
   longitude: number;
