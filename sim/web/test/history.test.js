@@ -86,3 +86,12 @@ test("both directions of a delay are one fault", async () => {
   const faults = [delay("a", "b"), delay("b", "a"), delay("a", "c")];
   assert.deepEqual(otherFaults({ ...state(0), faults }), ["net.delay 2s between (a) and (b)", "net.delay 2s from a to c"]);
 });
+
+test("the map marks a cut within a region, and counts equal faults", async () => {
+  const { faultsAt } = await load("cluster.ts");
+  const nodes = ["a", "b"].map((region) => ({ name: `${region}-1`, region }));
+  const delay = { do: "net.delay", by: "1s", on: ["a"] };
+  const faults = [{ do: "net.cut", from: ["a"], to: ["a"] }, delay, { ...delay }];
+  const marks = faultsAt({ nodes, regions: ["a", "b"], links: [{}], faults }, nodes[0]);
+  assert.deepEqual(new Set(marks), new Set(["net.cut", "2 × net.delay 1s"]));
+});

@@ -860,6 +860,10 @@ test("each click writes another value, and no arrival time includes the step of 
   await sees(onMap(page, "eu-west"), "stale");
   assert.doesNotMatch(await page.locator(".arrivals ol").innerText(), /\d/);
 
+  await page.reload();
+  await sees(page.locator(".writes .outcome", { hasText: "world 2" }), "It reached every node.");
+  assert.equal(await field(page, "Value").inputValue(), "world 3");
+
   await field(page, "Value").fill("mine");
   await clickWrite("mine", "every node in");
   assert.equal(await field(page, "Value").inputValue(), "mine");

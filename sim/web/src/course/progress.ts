@@ -2,6 +2,7 @@
 // may in a frame or a private window, progress lasts until the page is closed.
 
 import { useLayoutEffect, useState } from "preact/hooks";
+import { recall, remember } from "../storage";
 
 const storageKey = "hearsay.finished";
 const listeners = new Set<() => void>();
@@ -9,7 +10,7 @@ let finished: ReadonlySet<string> = new Set(stored());
 
 function stored(): string[] {
   try {
-    const ids = JSON.parse(localStorage.getItem(storageKey) ?? "[]");
+    const ids = JSON.parse(recall(storageKey) ?? "[]");
     return Array.isArray(ids) ? ids : [];
   } catch {
     return [];
@@ -18,11 +19,7 @@ function stored(): string[] {
 
 function replace(ids: string[]) {
   finished = new Set(ids);
-  try {
-    localStorage.setItem(storageKey, JSON.stringify([...finished]));
-  } catch {
-    // The copy in memory still serves this visit.
-  }
+  remember(storageKey, JSON.stringify([...finished]));
   for (const notify of listeners) notify();
 }
 

@@ -1,31 +1,20 @@
 // The progress and the verdict of `hearsay chaos run`, in the place of the map's hints.
 
 import { useState } from "preact/hooks";
+import { recall, remember } from "../storage";
 import type { Experiment, PlannedFault } from "./api";
 import { Sheet } from "./Sheet";
 
 const storageKey = "hearsay-dismissed";
 
-function storedDismissal(): string | null {
-  try {
-    return localStorage.getItem(storageKey);
-  } catch {
-    return null; // the browser denies the storage
-  }
-}
-
 /** Returns whether the user has dismissed the verdict of an experiment, and a function that does so. */
 export function useDismissal(experiment?: Experiment): [dismissed: boolean, dismiss: () => void] {
-  const [dismissed, setDismissed] = useState(storedDismissal);
+  const [dismissed, setDismissed] = useState(() => recall(storageKey));
   // A command that was only paused gets a second verdict.
   const verdict = `${experiment?.id} ${experiment?.verdict}`;
   function dismiss() {
     setDismissed(verdict);
-    try {
-      localStorage.setItem(storageKey, verdict);
-    } catch {
-      // The dismissal then lasts until the page is reloaded.
-    }
+    remember(storageKey, verdict);
   }
   return [dismissed === verdict, dismiss];
 }

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import { has } from "../features";
 import { duration, plural } from "../format";
+import { recall, remember } from "../storage";
 import { kv, maxKeyLength, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
 import { isReady, linkOf, nodesOf, responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
@@ -23,6 +24,8 @@ async function write(node: Node, key: Key, value: string) {
   return writeKey("PUT", `${namespaces}/${id}`, { key: key.key, value });
 }
 
+const suggestionKey = "hearsay.suggestion";
+
 interface Props {
   cluster: Cluster;
   watch: (key: Key) => void;
@@ -33,7 +36,7 @@ interface Props {
 export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
   const [key, setKey] = useState(firstKey.key);
   const [typed, setTyped] = useState<string>();
-  const [number, setNumber] = useState(1);
+  const [number, setNumber] = useState(() => Number(recall(suggestionKey)) || 1);
   // Two writes of the same value would make a stale read look right.
   const value = typed ?? (number === 1 ? "world" : `world ${number}`);
   const [region, setRegion] = useState(cluster.regions[0]);
@@ -48,6 +51,7 @@ export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
     if (!node) throw new Error(`no node in ${region} is ready. Heal its faults, or write in another region.`);
     watch({ ...firstKey, key });
     setNumber(number + 1);
+    remember(suggestionKey, String(number + 1));
     setBookmark(await write(node, { ...firstKey, key }, value));
   }
   return (

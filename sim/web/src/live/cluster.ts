@@ -1,6 +1,7 @@
 // The state of the cluster, from the gateway of `hearsay dev` or `hearsay console`, or from one node's admin port.
 
 import { has } from "../features";
+import { recall, remember } from "../storage";
 import {
   byVersion,
   describeFault,
@@ -70,11 +71,14 @@ export async function fetchCluster(): Promise<Cluster> {
   };
 }
 
-let clocksWrongUntil = 0;
+const clocksKey = "hearsay.clocks-wrong-until";
+let clocksWrongUntil = Number(recall(clocksKey));
 
 function trackClockFaults(active: Fault[]): number {
-  clocksWrongUntil = active.some((f) => f.do.startsWith("clock.")) ? Infinity : Math.min(clocksWrongUntil, Date.now());
-  return clocksWrongUntil;
+  const until = active.some((f) => f.do.startsWith("clock.")) ? Infinity : Math.min(clocksWrongUntil, Date.now());
+  if (until !== clocksWrongUntil) remember(clocksKey, String(until));
+  clocksWrongUntil = until;
+  return until;
 }
 
 // This mirrors state in node/server/console.
@@ -140,7 +144,8 @@ export const isCut = (link: Link) => link.cutBy.length > 0;
 export function cutsLinks({ links, regions }: Cluster, fault: Fault): boolean {
   const names = [fault.on, fault.from, fault.to, fault.groups?.flat()].flatMap((names) => names ?? []);
   const cuts = ["net.cut", "net.isolate", "net.partition"].includes(fault.do);
-  return cuts && links.length > 0 && names.every((name) => regions.includes(name));
+  const isWithinRegion = names.length > 1 && new Set(names).size === 1;
+  return cuts && !isWithinRegion && links.length > 0 && names.every((name) => regions.includes(name));
 }
 
 /** Returns the faults that the summary does not already report as a partition or as a node that is down. */
@@ -168,7 +173,9 @@ export function faultsAt(cluster: Cluster, node: Node): string[] {
     const sides = (f.groups ?? [f.on, f.from, f.to]).map(select);
     return sides.some((side) => side.includes(node) && sides.every((other) => side.length <= other.length));
   }
-  return unreported(cluster).filter(isMarked).map(faultName);
+  const marked = unreported(cluster).filter(isMarked);
+  const times = (f: Fault) => marked.filter((g) => describeFault(g) === describeFault(f)).length; // equal faults add up
+  return marked.map((f) => (times(f) > 1 ? `${times(f)} × ${faultName(f)}` : faultName(f)));
 }
 
 export const isFailing = (node: Node) => ["down", "not ready", "not connected"].includes(node.condition);
