@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -181,9 +182,18 @@ assert: [{measure: availability}, {measure: latency}, {measure: propagation}, {m
 	laptop := map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}
 	b.call(t, "Emulation.setDeviceMetricsOverride", laptop, nil)
 	b.await(t, "results", "more plots")
-	const screens = `Promise.all([...document.images].map((i) => i.decode())).then(() => document.documentElement.scrollHeight / 720)`
-	if got := b.eval(t, screens+`.then((n) => n <= 3 ? "" : String(n))`); got != "" {
-		t.Errorf("the report is %s screens long, want at most 3", got)
+	const maps = `document.querySelector("#spread").offsetHeight`
+	for _, part := range []struct {
+		name, pixels string
+		screens      int
+	}{
+		{name: "the card with twelve maps", pixels: maps, screens: 2},
+		{name: "the rest of the report", pixels: `document.documentElement.scrollHeight - ` + maps, screens: 3},
+	} {
+		screens := `Promise.all([...document.images].map((i) => i.decode())).then(() => (` + part.pixels + `) / 720)`
+		if got := b.eval(t, screens+fmt.Sprintf(`.then((n) => n <= %d ? "" : String(n))`, part.screens)); got != "" {
+			t.Errorf("%s is %s screens long, want at most %d", part.name, got, part.screens)
+		}
 	}
 
 	b.eval(t, `document.querySelector("#single-runs summary").click()`)
