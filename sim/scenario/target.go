@@ -91,8 +91,8 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 	return oneDirection(from, to)
 }
 
-// groups reads the sides of a partition. Each is a selector or a list of selectors. It returns nil if
-// sides does.
+// groups reads the sides of a partition. Each is a selector or a list of selectors. It returns nil
+// if sides does.
 func (p *planner) groups(item *faultItem, id uint64) (groups [][]int) {
 	if len(items(item.Groups)) < 2 {
 		p.fail(cmp.Or(item.Groups, item.node), "%s needs at least two groups, for example groups: [[fra, lon], nyc]", pathOf(item.node))

@@ -10,11 +10,11 @@ import (
 )
 
 // A run keeps everything until its end, and its size depends on too much to be estimated from its
-// file. So each run of a scenario watches the heap, and gives up if that is too large. runSweep then
-// continues with fewer jobs, which changes no result.
+// file. So each run of a scenario watches the heap, and gives up if that is too large. runSweep
+// then continues with fewer jobs, which changes no result.
 
-// lacksMemory reports whether the live heap exceeds half of r.Memory. The other half is for garbage,
-// and for the analysis at the end of a run, which cannot be stopped.
+// lacksMemory reports whether the live heap exceeds half of r.Memory. The other half is for
+// garbage, and for the analysis at the end of a run, which cannot be stopped.
 func (r *Runner) lacksMemory() bool {
 	limit := r.Memory / 2
 	if limit == 0 || liveHeap() <= limit {
