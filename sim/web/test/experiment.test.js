@@ -34,7 +34,7 @@ test("the page has the verdict and the summary of the terminal, until they are d
     ["fails", "{sometimes: event.disk_full}", /^Failed/],
   ]) {
     const { stdout, stderr } = await (await run(name, ...brief, `assert: [${assertion}]`)).ended;
-    assert.match(stderr, /s of 3 s; net.isolate/);
+    assert.match(stderr, /s of 3 s; isolation on eu-west/);
     await sees(panel, verdict);
     await sees(panel, "3 s of 3 s");
     await hears(page, `The experiment “${name}” has ended.`);
