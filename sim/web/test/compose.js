@@ -52,7 +52,8 @@ test("an experiment shows its name and its values, and a heal leaves it not chec
   const ended = assert.rejects(run, { code: 13, stdout: /Not checked: at .* healed the fault net.isolate on ap-northeast-1/ });
   const panel = page.getByRole("region", { name: "Experiment" });
   await sees(panel, /^For another \d+ s: isolation on ap-northeast/);
-  await sees(onMap(page, "us-east"), /^c\d+:\d+$/);
+  // The map may stay for ten seconds on a key that only one side of the partition has.
+  await sees(onMap(page, "us-east").or(onMap(page, "ap-northeast")), /^c\d+:\d+$/);
   await press(page, "Reconnect ap-northeast");
   await ended;
   await sees(panel, /^Not checked/);
