@@ -94,7 +94,7 @@ func (r *Run) FailedWrites() FailedWrites {
 	for _, a := range r.Case.Asserts {
 		if (a.Subject == "latency" && a.Kind != "") || strings.TrimSuffix(a.Subject, ".violated") == "availability" {
 			scoped := r.within(a.Scope)
-			if scoped.failedWrites(a.Kind).Failed > 0 { // failed puts speak for the deletes too
+			if scoped.failedWrites(a.Kind).Failed > 0 { // failed puts imply that deletes fail too
 				all.Unseen = min(all.Unseen, all.Failed-scoped.failedWrites("").Failed)
 			}
 		}
