@@ -8,11 +8,11 @@ time: {warmup: 10s, run: 1m, settle: 30s}
 
 topology:
   regions:
-    - {id: use, name: Virginia, at: [38.9, -77.5], nodes: 5}
-    - {id: usw, name: Oregon, at: [45.8, -119.7], nodes: 5}
-    - {id: euw, name: Ireland, at: [53.3, -6.3], nodes: 5}
-    - {id: apn, name: Tokyo, at: [35.7, 139.7], nodes: 5}
-    - {id: sae, name: Sao Paulo, at: [-23.5, -46.6], nodes: 5}
+    - {id: use, name: Virginia, at: [38.9, -77.5], nodes: 3}
+    - {id: usw, name: Oregon, at: [45.8, -119.7], nodes: 3}
+    - {id: euw, name: Ireland, at: [53.3, -6.3], nodes: 3}
+    - {id: apn, name: Tokyo, at: [35.7, 139.7], nodes: 3}
+    - {id: sae, name: Sao Paulo, at: [-23.5, -46.6], nodes: 3}
 
 network:
   preset: wan/aws-2013
@@ -47,4 +47,4 @@ assert:
   - {measure: stale_reads, by: region}
   # The longest delay is that between Tokyo and Sao Paulo.
   - {expect: propagation, quantile: 99%, le: 200ms}
-  - {expect: messages_per_write, le: 2000}
+  - {expect: messages_per_write, le: 100}
