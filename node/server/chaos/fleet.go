@@ -31,6 +31,7 @@ type Fleet struct {
 
 // A mirror is a Fleet's record of the faults of one node.
 type mirror struct {
+	name     string
 	admin    *client.Admin
 	down     atomic.Bool // the last request has failed
 	restarts atomic.Uint64
@@ -51,8 +52,8 @@ type givenFault struct {
 // a short timeout.
 func NewFleet(ctx context.Context, c *Controller, nodes []*client.Admin) *Fleet {
 	f := &Fleet{controller: c}
-	for _, admin := range nodes {
-		m := &mirror{admin: admin, given: map[string]givenFault{}}
+	for i, admin := range nodes {
+		m := &mirror{name: c.nodes[i], admin: admin, given: map[string]givenFault{}}
 		f.nodes = append(f.nodes, m)
 		f.reconcile(ctx, m)
 	}
@@ -64,18 +65,18 @@ func NewFleet(ctx context.Context, c *Controller, nodes []*client.Admin) *Fleet 
 // describe implements Controller.describe.
 func (f *Fleet) describe(list *client.FaultList) {
 	list.Restarts = map[string]uint64{}
-	for i, name := range f.controller.nodes {
-		if !f.IsUp(i) {
-			list.Down = append(list.Down, name)
+	for _, m := range f.nodes {
+		if m.down.Load() {
+			list.Down = append(list.Down, m.name)
 		}
-		if count := f.nodes[i].restarts.Load(); count > 0 {
-			list.Restarts[name] = count
+		if count := m.restarts.Load(); count > 0 {
+			list.Restarts[m.name] = count
 		}
 	}
 }
 
-// IsUp reports whether the admin port of node i responds. That is also the case while a fault has
-// crashed the node.
+// IsUp reports whether node i responds at its admin port. That is also the case while a fault has
+// crashed the node, but not if another node has taken its address.
 func (f *Fleet) IsUp(i int) bool { return !f.nodes[i].down.Load() }
 
 // Watch keeps the faults of all nodes equal until ctx ends. The nodes then keep the faults that
@@ -127,10 +128,12 @@ func (f *Fleet) reconcile(ctx context.Context, m *mirror) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	list, err := m.admin.Faults(ctx)
-	if err == nil {
-		f.learn(m, list)
-		err = m.push(ctx, f.controller.current())
+	if err != nil || !slices.Contains(list.Nodes, m.name) {
+		m.down.Store(true)
+		return
 	}
+	f.learn(m, list)
+	err = m.push(ctx, f.controller.current())
 	m.down.Store(err != nil)
 }
 

@@ -117,6 +117,22 @@ func TestFleetReachesAllNodesBeforeItResponds(t *testing.T) {
 	})
 }
 
+func TestAnotherNodeAtTheAddressCountsAsDown(t *testing.T) {
+	withFleet(t, func(t *testing.T, f *testFleet) {
+		f.b.Store(NewController([]string{"c"}, nil, func(fault.Fault) error { return nil }, func([]fault.Fault) {}))
+		f.settle()
+		if !f.IsUp(0) || f.IsUp(1) {
+			t.Errorf("a is up: %v, b is up: %v; want only a", f.IsUp(0), f.IsUp(1))
+		}
+		f.inject(f.console, "cut", fault.NetIsolate{}, time.Minute)
+		f.want("", f.b)
+
+		f.b.restart()
+		f.settle()
+		f.want("cut", f.a, f.b)
+	})
+}
+
 func TestRestartedNodeGetsItsFaultsAgain(t *testing.T) {
 	withFleet(t, func(t *testing.T, f *testFleet) {
 		f.inject(f.console, "cut", fault.NetIsolate{}, time.Minute)

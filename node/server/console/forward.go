@@ -18,9 +18,10 @@ const (
 	acceptPause = 100 * time.Millisecond
 )
 
-// forward passes the connections of l on to the address to, until ctx ends. It works below HTTP, so
-// that a client sees a broken connection if the node fails, and not the response of a proxy.
-func forward(ctx context.Context, l net.Listener, to string) {
+// forward passes the connections of l on to the node's client port, until ctx ends. It works below
+// HTTP, so that a client sees a broken connection if the node fails, and not the response of a
+// proxy.
+func (n *remoteNode) forward(ctx context.Context, l net.Listener) {
 	context.AfterFunc(ctx, func() { l.Close() })
 	var connections errgroup.Group
 	connections.SetLimit(maxForwarded)
@@ -33,15 +34,18 @@ func forward(ctx context.Context, l net.Listener, to string) {
 		case err != nil:
 			<-time.After(acceptPause)
 		default:
-			connections.Go(func() error { return splice(ctx, conn, to) })
+			connections.Go(func() error { return n.splice(ctx, conn) })
 		}
 	}
 }
 
-// splice copies between conn and a new connection to the address to, until one of them or ctx ends.
-func splice(ctx context.Context, conn net.Conn, to string) error {
+// splice copies between conn and a new connection to the node, until one of them or ctx ends.
+func (n *remoteNode) splice(ctx context.Context, conn net.Conn) error {
 	defer conn.Close()
-	node, err := dialer.DialContext(ctx, "tcp", to)
+	if !n.isUp() { // another node may have its address
+		return nil
+	}
+	node, err := dial(ctx, "tcp", n.API)
 	if err != nil {
 		return err
 	}

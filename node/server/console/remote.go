@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -23,14 +22,12 @@ const patience = 3 * time.Second
 // queries are the paths that the web UI polls, and that a healthy node serves at once.
 var queries = []string{client.StatusPath, client.WhyPath, client.ConflictsPath}
 
-var dialer = net.Dialer{Timeout: patience}
-
 // newTransport returns a transport that ignores the proxy in the environment, and passes bodies on
 // unchanged.
 func newTransport() *http.Transport {
 	const idlePerNode = 16
 	return &http.Transport{
-		DialContext:         dialer.DialContext,
+		DialContext:         dial,
 		DisableCompression:  true,
 		MaxIdleConnsPerHost: idlePerNode,
 		IdleConnTimeout:     time.Minute,

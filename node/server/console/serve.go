@@ -42,7 +42,7 @@ func (c *Cluster) Serve(ctx context.Context, opt Options) error {
 	background.Go(func() { fleet.Watch(ctx) })
 	for i, l := range opt.Forwards {
 		c.nodes[i].shownAPI = "http://" + l.Addr().String()
-		background.Go(func() { forward(ctx, l, c.nodes[i].API) })
+		background.Go(func() { c.nodes[i].forward(ctx, l) })
 	}
 
 	gateway := c.gateway(opt)
