@@ -115,6 +115,37 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	}
 }
 
+// The value is late on its way from a1, and the try leads to c1, whose chunks never arrive.
+func TestValueStillComesFromItsSourceDuringATry(t *testing.T) {
+	cfg := gossip.DefaultConfig()
+	cfg.DetourAfter = time.Second
+	n := newNet(t, cfg)
+	cancels := map[store.NodeID]int{}
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
+		if cancel, ok := m.(*gossip.Cancel); ok && from == "b1" && cancel.Upload != (store.Upload{}) {
+			cancels[to]++
+		}
+		return from == "c1" && loseChunks(from, to, m)
+	}
+	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
+		if from == "a1" && to == "b1" && loseChunks(from, to, m) {
+			return 2 * time.Second
+		}
+		return 0
+	}
+	n.form("a1", "b1", "c1")
+	b := n.sites[1]
+	value := n.writeLarge(n.sites[0], "large", 2)
+	n.run(1800 * time.Millisecond)
+	if tries := b.replica.count("detour_tried"); tries != 1 || len(cancels) > 0 {
+		t.Fatalf("b1 has begun %d tries and sent the cancels %v, want one try and no cancel", tries, cancels)
+	}
+	n.run(500 * time.Millisecond)
+	if b.replica.entries[value.Key] != value || cancels["c1"] != 1 {
+		t.Errorf("b1 shows %v and has sent the cancels %v, want the value and one for c1", b.replica.entries[value.Key], cancels)
+	}
+}
+
 // The chunks requested of a peer never exceed MaxPieces.
 func TestFetchesAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()

@@ -153,6 +153,38 @@ func TestDetourAvoidsTheSlowPath(t *testing.T) {
 	}
 }
 
+// The usual path delivers nothing for 10 s, and then a great deal. The try through c1 stays empty.
+func TestTryIsJudgedByItsOwnBytes(t *testing.T) {
+	r := newDetourRig("a1", "c1")
+	seconds := 0
+	for range 20 {
+		if r.round("a1", "a1", "c1") != "" {
+			seconds++
+			r.NoteData(r.peers.Get("a1"), r.origin, 100_000)
+		}
+	}
+	if seconds != 3 {
+		t.Errorf("the try took %d s, want 3 s", seconds)
+	}
+}
+
+// The node asks c1 for a write, and then waits for its neighbor.
+func TestTryAvoidsARegionThatHasNotAnswered(t *testing.T) {
+	for answers, want := range map[bool]store.NodeID{false: "a1", true: "c1"} {
+		r := newDetourRig("a1", "b1", "c1")
+		via := r.round("c1", "a1", "c1")
+		if answers {
+			r.NoteData(r.peers.Get("c1"), r.origin, 0) // the row of a large value
+		}
+		for second := 0; via == "" && second < 12; second++ {
+			via = r.round("b1", "a1", "c1")
+		}
+		if via != want {
+			t.Errorf("c1 has answered: %v; the detour leads through %q, want %q", answers, via, want)
+		}
+	}
+}
+
 // The try through c1 fails after 13 s. The node then happens to fetch from c1.
 func TestPauseDoesNotHoldANodeWhereItsTryFailed(t *testing.T) {
 	r := newDetourRig("a1", "c1")

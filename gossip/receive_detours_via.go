@@ -56,7 +56,8 @@ func (ds *detours) chooseRemote(now time.Duration, l *lag, t *try) *peer {
 //
 // The region of a remote source is left out, because this node probably has a single link to all of
 // it. The exception is the writer's region, unless the tries are paused, or this node is telling
-// others in its own region what it fetches, so that they can try that region instead.
+// others in its own region what it fetches, so that they can try that region instead. A third
+// region that has not answered is left out too; see noteQuestion.
 func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 	writerRegion := ds.regionOf(l.origin)
 	var slowRegion string
@@ -70,7 +71,7 @@ func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 	var third, nearWriter, writerItself []*peer
 	for _, p := range ds.peers.All() {
 		switch {
-		case !p.far, p == t.source, p.Region == slowRegion, p.needsSnapshot, now < p.avoidUntil:
+		case !p.far, p == t.source, p.Region == slowRegion, p.Region == t.silent, p.needsSnapshot, now < p.avoidUntil:
 		case p.ID == l.origin.Node:
 			writerItself = append(writerItself, p)
 		case p.Region == writerRegion:

@@ -26,6 +26,7 @@ var threeRegionsOfTwo = map[string]int{"us-east": 2, "eu-west": 2, "ap-northeast
 var linkShapes = []linkShape{
 	{"between regions", threeRegionsOfTwo, "us-east <-> eu-west"},
 	{"between lone nodes", map[string]int{"us-east": 1, "eu-west": 1, "ap-northeast": 1}, "us-east <-> eu-west"},
+	{"beside long links", map[string]int{"us-east": 1, "ap-southeast": 1, "af-south": 1}, "us-east <-> ap-southeast"},
 	{"to one of three", map[string]int{"us-east": 1, "eu-west": 3}, "us-east <-> eu-west-3"},
 	{"to one of two from afar", map[string]int{"af-south": 1, "ap-northeast": 2}, "af-south -> ap-northeast-2"},
 	{"from one of three", map[string]int{"us-east": 3, "eu-west": 1}, "us-east-1 -> eu-west"},
@@ -185,6 +186,68 @@ store: {bound: 5s, propagation: batched}
 workload: {sessions: 24, weights: {ap-southeast: 1}, arrival: {rate: 3/s}, keys: {count: 1000000}, mix: {put: 100%}, values: {bytes: 70kB}, write: local}
 faults: [{at: 2s, for: 28s, link: "ap-southeast <-> eu-central", do: net.loss, p: 70%}]
 assert: [{always: contract}, {expect: propagation, quantile: 100%, le: 5s}]`)
+}
+
+// In these clusters the healthy links are long, so writes of the third region are late on them, and
+// a try may lead over the degraded link. That depends on the timing of the writes, so each case has
+// several seeds. The first ones failed once.
+func TestNeedlessTryKeepsTheBound(t *testing.T) {
+	const text = `scenario: v1
+name: needless-try
+time: {formed: true, warmup: 9s, run: 24s, settle: 200s}
+topology: {regions: [{id: %[1]s, nodes: %[4]d}, {id: %[2]s, nodes: %[4]d}, {id: %[3]s, nodes: %[4]d}]}
+store: {%[5]s}
+workload: {sessions: 30, keys: {count: 100000}, mix: {put: 100%%}, write: local, %[6]s}
+faults: [{at: 2s, for: 21s, %[7]s}]
+assert: {always: contract}`
+	further := uint64(0)
+	if testenv.Long() {
+		further = 20
+	}
+	const batched = "bound: 5s, propagation: batched"
+	for _, c := range []struct {
+		name            string
+		regions         [3]string
+		nodes           int // in each region
+		store, workload string
+		fault           string
+		seed            uint64
+	}{
+		{
+			name: "lone nodes with batches", regions: [3]string{"us-east", "ap-southeast", "af-south"}, nodes: 1, store: batched,
+			workload: "arrival: 4/s, values: 100kB", fault: `link: "us-east <-> ap-southeast", do: net.bandwidth, rate: 64Kbit`, seed: 3,
+		},
+		{
+			name: "lone nodes", regions: [3]string{"us-east", "ap-southeast", "af-south"}, nodes: 1, store: "bound: 5s",
+			workload: "arrival: 3/s, values: 200kB", fault: `link: "us-east <-> ap-southeast", do: net.bandwidth, rate: 64Kbit`, seed: 2,
+		},
+		{
+			name: "the row comes over the thin link", regions: [3]string{"us-west", "ap-northeast", "af-south"}, nodes: 2,
+			store:    "bound: 6s, propagation: batched",
+			workload: "arrival: 4/s, values: 200kB", fault: `link: "us-west -> ap-northeast", do: net.bandwidth, rate: 48Kbit`, seed: 902,
+		},
+		{
+			name: "a neighbor brings the first value", regions: [3]string{"ap-northeast", "ap-south", "af-south"}, nodes: 2, store: batched,
+			workload: "arrival: 4/s, values: 200kB", fault: `link: "ap-northeast <-> ap-south", do: net.bandwidth, rate: 48Kbit`, seed: 1005,
+		},
+		{
+			name: "a lossy try is faster than a slow start", regions: [3]string{"af-south", "ap-south", "ap-southeast"}, nodes: 2, store: batched,
+			workload: "arrival: 2/s, values: 200kB", fault: `link: "af-south -> ap-south", do: net.loss, p: 50%`, seed: 1201,
+		},
+		{
+			name: "small values are first asked for over a link that hangs", regions: [3]string{"us-west", "ap-south", "af-south"}, nodes: 2,
+			store:    batched,
+			workload: "arrival: 2/s, values: 30kB", fault: `link: "us-west -> ap-south", do: net.clog`, seed: 1757,
+		},
+	} {
+		for seed := c.seed; seed <= c.seed+further; seed++ {
+			t.Run(fmt.Sprintf("%s, seed %d", c.name, seed), func(t *testing.T) {
+				t.Parallel()
+				scenario := fmt.Sprintf(text, c.regions[0], c.regions[1], c.regions[2], c.nodes, c.store, c.workload, c.fault)
+				mustHold(t, fmt.Sprintf("%s\nseeds: {from: %d}", scenario, seed))
+			})
+		}
+	}
 }
 
 // Even the shortest promised bound leaves a healthy cluster alone.
