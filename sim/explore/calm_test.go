@@ -1,9 +1,11 @@
 package explore_test
 
 import (
+	"slices"
 	"testing"
 
 	"hearsay/node/fault"
+	"hearsay/sim"
 	"hearsay/sim/explore"
 	"hearsay/sim/scenario"
 )
@@ -21,6 +23,7 @@ func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
 			drawn["degraded link"] = drawn["degraded link"] || f.Spec == fault.NetLoss{Probability: 0.3}
 		}
 		for _, w := range c.Config.Workloads {
+			drawn["third region"] = drawn["third region"] || writesBesideFault(&c.Config, w)
 			drawn["counter"] = drawn["counter"] || w.Counter
 			drawn["preload"] = drawn["preload"] || w.Preload
 			drawn["failover"] = drawn["failover"] || w.Failover > 0
@@ -28,13 +31,23 @@ func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"net.loss", "net.reset", "net.bandwidth", "degraded link", "cluster.lose_majority",
+		"net.loss", "net.reset", "net.bandwidth", "degraded link", "third region", "cluster.lose_majority",
 		"counter", "preload", "failover", "primary", "primary-writes",
 	} {
 		if !drawn[want] {
 			t.Errorf("no seed draws %s", want)
 		}
 	}
+}
+
+// writesBesideFault reports whether w is the stream of a degraded link, and runs at neither of its
+// ends.
+func writesBesideFault(cfg *sim.Config, w sim.Workload) bool {
+	if w.Keys < 100_000 {
+		return false
+	}
+	ends := slices.Concat(cfg.Faults[0].From, cfg.Faults[0].To)
+	return !slices.ContainsFunc(ends, func(machine int) bool { return w.Weights[cfg.Topology.Home[machine]] > 0 })
 }
 
 func TestPlanRepeatsCalmRun(t *testing.T) {

@@ -251,7 +251,8 @@ var mayImport = map[string]importRule{
 	},
 	"sim/explore": {
 		internal: []string{
-			"gossip", "node/kv/profile", "sim", "sim/explore/shrink", "sim/internal/parallel", "sim/scenario", "sim/strategy",
+			"gossip", "node/kv/profile", "node/wan/latency", "sim", "sim/explore/shrink", "sim/internal/parallel", "sim/scenario",
+			"sim/strategy",
 		},
 	},
 	"sim/engine/pebbledisk": {internal: []string{"store", "store/pebblestore", "sim"}, external: []string{pebble}},
