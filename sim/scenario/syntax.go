@@ -31,6 +31,9 @@ func errorAt(n ast.Node, format string, args ...any) *Error {
 	if n != nil {
 		at := n.GetToken().Position
 		e.Line, e.Column = at.Line, at.Column
+		if advice := nameOddSpace(n.GetToken().Value); advice != "" {
+			e.Text += "; " + advice
+		}
 	}
 	return e
 }
@@ -52,6 +55,9 @@ func parseYAML(text string) (Field, error) {
 	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
 		return Field{}, syntaxError(err, text)
+	}
+	if err := checkFieldNames(tokens); err != nil {
+		return Field{}, err
 	}
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return Field{}, errorAt(nil, "want a YAML document with the fields of a scenario or a plan")
@@ -82,6 +88,10 @@ var unquotedStar = regexp.MustCompile(`(?m)^[^#"'\n]*\w: +\*`)
 // messages give no advice.
 func syntaxError(err error, source string) *Error {
 	e := malformed(err)
+	if odd := firstOddSyntax(source); odd != nil {
+		odd.Text += fmt.Sprintf(" (line %d is not valid YAML: %s)", e.Line, e.Text)
+		return odd
+	}
 	if strings.Contains(e.Text, "already defined") {
 		return e
 	}
