@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -97,7 +98,8 @@ func (c Line) execArgs() []string {
 
 // Run runs c until it exits or ctx ends, and then ends all its descendants. It copies the command's
 // output to out, and also passes each line, with color codes removed, to onLine, which may be nil.
-// If the command fails, Run returns an *exec.ExitError.
+// The command has neither standard input nor a terminal. If it fails, Run returns an
+// *exec.ExitError.
 func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error {
 	if secret.In(c.program()) { // env(1) would quote it in its error
 		return fmt.Errorf("start '%v': a secret is in the place of the program", c)
@@ -105,10 +107,11 @@ func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error
 
 	args := c.execArgs()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Env = append(os.Environ(), c.Env...)
-	// Run the command in its own process group and signal the whole group, because npm does not
-	// forward signals to all its descendants.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Env = slices.Concat(os.Environ(), bypassProxy(), c.Env)
+	// Signal the command's whole process group, because npm does not forward signals to all its
+	// descendants. The group is a session of its own, and so has no terminal. In the background of
+	// this one, the kernel would stop a command that asks for a password.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.WaitDelay = stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 
@@ -146,6 +149,23 @@ func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error
 			onLine(color.ReplaceAllString(string(text), ""))
 		}
 	}
+}
+
+// bypassProxy returns the variables that keep a command's requests to this machine away from the
+// user's HTTP proxy, which cannot reach it. Programs differ in the spelling that they prefer, so
+// both get the exceptions of both.
+func bypassProxy() []string {
+	var hosts []string
+	for host := range strings.SplitSeq(os.Getenv("no_proxy")+","+os.Getenv("NO_PROXY")+",127.0.0.1,localhost", ",") {
+		if host = strings.TrimSpace(host); host != "" && !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	exceptions := strings.Join(hosts, ",")
+	if slices.Contains(hosts, "*") { // curl and Python understand it only if it stands alone
+		exceptions = "*"
+	}
+	return []string{"no_proxy=" + exceptions, "NO_PROXY=" + exceptions}
 }
 
 // guardGroup ensures that the process group id is terminated even if this process is killed. It

@@ -7,8 +7,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"hearsay/node/security/secret"
 )
@@ -110,5 +113,50 @@ func TestCommandRunsOnASystemWithoutEnv(t *testing.T) {
 	c := Line{Args: []string{"/bin/sh", "-c", `[ "$A" = 1 ]`}, Env: []string{"A=1"}}
 	if err := c.Run(t.Context(), io.Discard, nil); err != nil {
 		t.Error(err)
+	}
+}
+
+// output runs a shell script, and returns what it has printed.
+func output(t *testing.T, script string) string {
+	t.Helper()
+	var out strings.Builder
+	if err := (Line{Args: []string{"sh", "-c", script}}).Run(t.Context(), &out, nil); err != nil {
+		t.Fatalf("%v: %s", err, &out)
+	}
+	return strings.TrimSpace(out.String())
+}
+
+func TestCommandBypassesTheProxyForThisMachine(t *testing.T) {
+	t.Setenv("http_proxy", "http://proxy.example")
+	for _, c := range []struct{ lower, upper, want string }{
+		{want: "127.0.0.1,localhost"},
+		{lower: ".a.example", want: ".a.example,127.0.0.1,localhost"},
+		{upper: "localhost, .b.example", want: "localhost,.b.example,127.0.0.1"},
+		{lower: ".a.example", upper: ".b.example", want: ".a.example,.b.example,127.0.0.1,localhost"},
+		{upper: "*", want: "*"},
+	} {
+		t.Setenv("no_proxy", c.lower)
+		t.Setenv("NO_PROXY", c.upper)
+		want := c.want + " " + c.want + " http://proxy.example"
+		if got := output(t, `echo "$no_proxy $NO_PROXY $http_proxy"`); got != want {
+			t.Errorf("with %q and %q, the command gets %q, want %q", c.lower, c.upper, got, want)
+		}
+	}
+}
+
+// A process that leads a new session has no terminal, whether or not this test has one.
+func TestCommandHasNoTerminal(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var pid, session int
+	var err error
+	_ = Line{Args: []string{"sh", "-c", "echo $$; exec sleep 600"}}.Run(ctx, io.Discard, func(line string) {
+		if pid, err = strconv.Atoi(line); err == nil {
+			session, err = unix.Getsid(pid)
+		}
+		stop()
+	})
+	if err != nil || pid == 0 || session != pid {
+		t.Errorf("the process %d is in the session %d, want its own; error: %v", pid, session, err)
 	}
 }
