@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"unicode"
 
 	"hearsay/node/security/atomicfile"
@@ -50,6 +51,16 @@ func makeResultDir(dir string) error {
 		return linkError(dir)
 	}
 	return os.MkdirAll(dir, 0o755)
+}
+
+// checkWritable fails if this process cannot create a file in dir. An earlier run under sudo leaves
+// such a directory.
+func checkWritable(dir string) error {
+	const mayWrite = 2 // W_OK of access(2)
+	if err := syscall.Access(dir, mayWrite); err != nil {
+		return fmt.Errorf("%s is not writable: %w", dir, err)
+	}
+	return nil
 }
 
 // WritePlan writes p to a file that the user has named, which must not be a symbolic link.

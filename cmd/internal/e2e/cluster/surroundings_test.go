@@ -105,8 +105,50 @@ func TestReportIsWrittenAfterOneThatFailed(t *testing.T) {
 	for _, tt := range []struct{ blocks, want string }{{"2", "write the report"}, {"unlimited", "Report: "}} {
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -f $1; exec "$0" sim run x.yaml --report x.html`, program(t), tt.blocks)
 		cmd.Dir = dir
-		out, _ := cmd.CombinedOutput()
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Errorf("with %s blocks, the run ended with %v, want its verdict", tt.blocks, err)
+		}
 		wantText(t, string(out), tt.want)
+	}
+}
+
+// An earlier run under sudo has left a report that the user may not replace.
+func TestReportOfAnotherUser(t *testing.T) {
+	t.Parallel()
+	dir, err := os.MkdirTemp("", "") // the parents of t.TempDir are private
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	const text = "scenario: v1\nname: x\ntime: {run: 1s}\ntopology: {regions: [fra, nyc]}\nassert: [{expect: latency, le: 1ns}]"
+	prepare := exec.CommandContext(t.Context(), "sh", "-ec",
+		`printf %s "$1" >x.yaml; cp "$0" hearsay; mkdir -p out/x-data; chmod -R a+rX .; chmod a-w out/x-data`, program(t), text)
+	prepare.Dir = dir
+	if out, err := prepare.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, tt := range []struct {
+		flags []string
+		code  int
+		want  string
+	}{
+		{code: 12, want: "warning: there will be no report: out/x-data is not writable"},
+		{flags: []string{"--report", "out/x.html"}, code: 2, want: "--report: out/x-data is not writable"},
+	} {
+		cmd := exec.CommandContext(t.Context(), "./hearsay", append([]string{"sim", "run", "x.yaml"}, tt.flags...)...)
+		cmd.Dir = dir
+		cmd.Env = []string{} // other tests switch reports off
+		if os.Geteuid() == 0 { // root may write anywhere
+			const nobody = 65534
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		}
+		out, err := cmd.CombinedOutput()
+		if code := cmd.ProcessState.ExitCode(); code != tt.code {
+			t.Errorf("with %q, the exit code is %d (%v), want %d", tt.flags, code, err, tt.code)
+		}
+		first, _, _ := strings.Cut(string(out), "\n")
+		wantText(t, first, tt.want)
 	}
 }
 
