@@ -27,6 +27,7 @@ func (w *World) Result() *sim.Result {
 		At:           w.now,
 		Finished:     w.verdict.settled && w.verdict.violation == nil,
 		Converged:    w.ending.converged,
+		ClockWait:    w.ending.clockWait,
 		Stats:        stats,
 		Writes:       w.spread.writes,
 		StillPushing: w.spread.mayPushAgain(),

@@ -324,12 +324,15 @@ func (c clockCase) arrivesBy(from, to string, at time.Duration) time.Duration {
 func (c clockCase) test(t *testing.T) {
 	t.Parallel()
 	r := run(t, c.scenario())
-	waitsADay := c.allWrong() && c.err == day && c.outage.until != endless
-	if v := r.Result.Violation; v != nil && (!waitsADay || v.Invariant != sim.Convergence) {
+	if v := r.Result.Violation; v != nil {
 		t.Fatalf("%v\n%s", v, c.scenario())
 	}
 
-	if traffic := r.Verdicts[1]; r.Result.Violation == nil && !traffic.Holds {
+	if !r.Result.Finished && c.normalAt("us-east-1") < day {
+		t.Fatalf("%s\n%s", r.Unchecked(), c.scenario())
+	}
+
+	if traffic := r.Verdicts[1]; r.Result.Finished && !traffic.Holds {
 		t.Errorf("%s: %s\n%s", traffic.Assertion.Text, traffic.Message, c.scenario())
 	}
 
@@ -509,6 +512,54 @@ faults:
   - {at: 7s, for: 6s, do: clock.step, by: 80s, on: all}
   - {at: 8s, for: 4s, do: clock.step, by: 80s, on: all}
 assert: {always: contract}`)
+}
+
+// clocksAhead returns a scenario in which the clocks of each region are ahead by one of the steps
+// for a few seconds.
+func clocksAhead(settle, more string, steps ...string) string {
+	faults := more
+	for i, by := range steps {
+		faults += fmt.Sprintf("\n  - {at: 1s, for: %ds, do: clock.step, by: %s, on: %s}", 2+i, by, clockRegions[i])
+	}
+	return fmt.Sprintf(`scenario: v1
+name: all-ahead
+time: {run: 8s, settle: %s}
+topology: {regions: [%s]}
+store: {status_interval: 1s}
+faults: %s`, settle, strings.Join(clockRegions[:len(steps)], ", "), faults)
+}
+
+func TestRunWaitsForClocksThatWereAllAhead(t *testing.T) {
+	for name, text := range map[string]string{
+		"by the same amount":              clocksAhead("30s", "", "3m", "3m", "3m"),
+		"the last waits a little longer":  clocksAhead("30s", "", "3m", "3m50s"),
+		"the last is removed":             clocksAhead("30s", "", "3m", "2h"),
+		"beside a node that has no error": clocksAhead("30s", "\n  - {at: 2s, for: 4s, do: proc.wipe, on: us-east}", "3m", "3m", "3m"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := mustHold(t, text+"\nassert: [{always: contract}, {always: convergence}]")
+			if r.Result.At < 3*time.Minute || r.Result.At > 5*time.Minute {
+				t.Errorf("the run ended at %v, want soon after the first step of 3m has been waited out", r.Result.At)
+			}
+		})
+	}
+}
+
+func TestRunNamesTheWaitThatIsTooLong(t *testing.T) {
+	const aDayMore = "\n  - {at: 1s, for: 2s, do: clock.step, by: 24h, on: all}"
+	for more, advice := range map[string]string{"": "set time.settle to 1h1m", aDayMore: "a run can wait for at most 24h"} {
+		r := wantVerdicts(t, clocksAhead("30s", more, "61m", "61m"), map[string][]string{
+			"always: contract":    {"not checked", advice},
+			"always: convergence": {"not checked", advice},
+		})
+		wantCode(t, r, scenario.Coverage)
+	}
+}
+
+func TestRunWaitsForAnHourOrItsSettleTime(t *testing.T) {
+	testenv.LongOnly(t, "simulates two hours")
+	mustHold(t, clocksAhead("30s", "", "1h", "1h")+"\nassert: {always: contract}")
+	mustHold(t, clocksAhead("1h1m", "", "61m", "61m")+"\nassert: {always: contract}")
 }
 
 // A node whose clock is far ahead reports its clock, and the propagation bound only if it does miss
