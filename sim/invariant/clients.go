@@ -8,6 +8,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/lease"
+	"hearsay/gossip/membership"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"
@@ -36,6 +37,8 @@ type clientWrite struct {
 	// writer when the write was made. The value is the set to which that grantor had last granted
 	// leases.
 	grantsAhead map[store.NodeID]lease.ID
+	// members are those of the latest epoch that any node had adopted when the write was made.
+	members []membership.Member
 }
 
 // followedSessions is the number of writing sessions whose causal dependencies package consistency
@@ -130,7 +133,7 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 		op.Session = asked.session
 		op.Invoked = asked.at
 	}
-	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark}
+	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark, members: c.epoch.Members}
 	c.clients.writes = append(c.clients.writes, c.writes[w.Version])
 }
 

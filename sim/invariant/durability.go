@@ -53,10 +53,25 @@ func (c *checker) checkAck(m sim.Machine, r node.Reply) {
 	if r.Ack != node.AckAll {
 		return
 	}
-	if other := c.memberWithout(m.Node().Epoch().Members, r.Version.Origin, r.Seq); other != nil {
+	if other := c.memberWithout(c.membersOwed(m, r.Version), r.Version.Origin, r.Seq); other != nil {
 		c.violated(sim.Durability, m, "acknowledges write %d of %v as %v, which is not synced on %s",
 			r.Seq, r.Version.Origin, r.Ack, other.ID())
 	}
+}
+
+// membersOwed returns the members that must have the write v before m acknowledges it at level
+// `all`. The epoch of m is not enough, because m may not have heard of a member that was admitted
+// before the write.
+func (c *checker) membersOwed(m sim.Machine, v store.Version) []membership.Member {
+	members := slices.Clone(m.Node().Epoch().Members)
+	if w := c.writes[v]; w != nil {
+		for _, member := range w.members {
+			if _, remains := c.epoch.Member(member.Node); remains {
+				members = append(members, member)
+			}
+		}
+	}
+	return members
 }
 
 // Synced records which writes are synced on the disk of m at the end of a step.
