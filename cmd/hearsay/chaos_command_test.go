@@ -133,6 +133,22 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 			want:  "no version",
 		},
 		{
+			name:     "cleans up",
+			scenario: long + delay + "assert: [{always: no_thin_air_reads}]",
+			script:   put + ` && "$0" kv key get k && "$0" kv namespace delete --skip-confirmation`,
+			grace:    "1m",
+			code:     exitOK,
+			want:     "Passed",
+		},
+		{
+			name:     "deletes the keys that an assertion needs",
+			scenario: long + delay + "assert: [{always: no_lost_acked_write}]",
+			script:   put + ` && "$0" kv namespace delete --skip-confirmation`,
+			grace:    "1m",
+			code:     int(scenario.Coverage),
+			want:     "namespace was deleted",
+		},
+		{
 			name:     "fails",
 			scenario: long + delay,
 			script:   put + "; exit 3",

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -144,6 +145,37 @@ assert: [{always: convergence}, {expect: propagation, le: 1ns}]`)
 		if r := hearsay(t, again...); !r.exited(exitFailed, "already has faults (net.isolate on us-east-2 for 1h)") {
 			t.Errorf("%q gives %+v, want a refusal", again, r)
 		}
+	}
+}
+
+func TestChangeToTheNamespaceDisturbsARun(t *testing.T) {
+	testenv.LongOnly(t, "runs scenarios in real time")
+	path := commandScenario(t, `time: {warmup: 0s, run: 3s}
+workload: {sessions: 3, keys: 2}
+faults: [{at: 0s, for: 3s, do: net.delay, by: 1ms}]
+assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]`)
+	for change, want := range map[string]string{
+		"kv key put greeting hello --namespace":   `somebody else wrote the key "greeting"`,
+		"kv namespace delete --skip-confirmation": "somebody else deleted this run's namespace",
+		"kv namespace profile --set adversarial":  "changed the profile of this run's namespace to adversarial",
+	} {
+		t.Run(change, func(t *testing.T) {
+			page := startDev(t, 1, 3).URL()
+			t.Setenv("HEARSAY_ADMIN", page)
+			t.Setenv("HEARSAY_API", page)
+			done := make(chan result, 1)
+			go func() { done <- hearsay(t, "chaos", "run", path, "--target", "dev", "--report", "none") }()
+			if !harness.AwaitTrue(func() bool { return strings.Contains(must(t, "chaos", "list"), "net.delay") }) {
+				t.Fatalf("the run has no fault: %+v", <-done)
+			}
+			title := regexp.MustCompile(`experiment-[\w-]+`).FindString(must(t, "kv", "namespace", "list"))
+			must(t, append(strings.Fields(change), title)...)
+
+			r := <-done
+			r.checkCode(t, int(scenario.Coverage))
+			checkContains(t, strings.Join(strings.Fields(r.stdout), " "), want)
+			checkLacks(t, r.stdout, "violated", "planned faults")
+		})
 	}
 }
 

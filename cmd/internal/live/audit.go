@@ -43,10 +43,12 @@ type expectedFault struct {
 	since, until time.Time
 }
 
-// A disturbance is a difference between the faults of a run and those of its nodes.
+// A disturbance is a difference between the faults of a run and those of its nodes, or a foreign
+// change to its namespace.
 type disturbance struct {
-	at     time.Time
-	reason string
+	at          time.Time
+	reason      string
+	inNamespace bool
 }
 
 func newAudit(c *Cluster) *audit {
@@ -98,18 +100,22 @@ func (a *audit) disturbance() *disturbance {
 	return a.first
 }
 
-func (a *audit) report(reason string) {
+// report records a difference between the faults that has just been found.
+func (a *audit) report(reason string) { a.record(disturbance{at: time.Now(), reason: reason}) }
+
+// record keeps d unless the run has already been disturbed.
+func (a *audit) record(d disturbance) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.first != nil {
 		return
 	}
 	if a.cluster.isInterrupted() { // Ctrl-C in a terminal also stops the nodes that the run has started
-		reason = wasInterrupted
+		d.reason = wasInterrupted
 	}
-	a.first = &disturbance{at: time.Now(), reason: reason}
+	a.first = &d
 	if notify := a.cluster.onDisturbance; notify != nil {
-		notify(reason)
+		notify(d.reason)
 	}
 }
 
