@@ -50,6 +50,35 @@ test("the page has the verdict and the summary of the terminal, until they are d
   }
 });
 
+test("a spectator writes keys, and the namespace of the run is only for reading", async (t) => {
+  const { page, run, panel } = await watch(t);
+  const { ended } = await run(
+    "watched",
+    "time: {warmup: 1s, run: 10s}",
+    "workload: {keys: 3, sessions: 4}",
+    "assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]",
+  );
+  await sees(panel, /^[1-9] s of 10 s$/);
+  await press(page, "Write");
+  await press(page, "Keys");
+  const keys = page.locator(".sheet:popover-open");
+  const namespace = keys.getByRole("combobox", { name: "Namespace" });
+  assert.equal(await namespace.locator("option:checked").textContent(), "notes");
+  await press(keys, "New key");
+  await keys.getByRole("textbox", { name: "Name", exact: true }).fill("greeting");
+  await press(keys, "Write key");
+  await sees(keys, "greeting");
+
+  await namespace.selectOption({ label: await namespace.getByRole("option", { name: /^experiment-watched/ }).textContent() });
+  await sees(keys, /you can only read its namespace/);
+  await keys.locator(".keys button").first().click();
+  await keys.getByRole("textbox", { name: "Name", exact: true }).press("Enter");
+  await look(page, "experiment-keys");
+  const changing = /^(New key|Write key|Delete key|Rename|Delete namespace)$/;
+  assert.equal(await keys.getByRole("button", { name: changing }).count(), 0);
+  assert.match((await ended).stdout, /^Passed/m);
+});
+
 test("a translated page on a phone follows a run that is interrupted, and one that is killed", async (t) => {
   const { page, run, panel } = await watch(t, phone);
   const endless = ["time: {warmup: 1s, run: 10m}", "faults: [{at: 1s, for: 9m, do: net.isolate, on: eu-west}]"];

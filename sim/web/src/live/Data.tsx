@@ -3,11 +3,13 @@
 import { useState } from "preact/hooks";
 import { Form, Input, Problem, Select } from "../controls";
 import { useLoad } from "../hooks";
-import { get, kv, maxKeyLength, send, writeKey, type Change, type Key } from "./api";
+import { get, isRunning, kv, maxKeyLength, send, writeKey, type Change, type Key } from "./api";
 import { isReady, type Cluster } from "./cluster";
 
 const keysPerPage = 30;
 const maxEditable = 64 << 10; // bytes
+/** How the titles begin that `hearsay chaos run` gives to its namespaces. */
+const experimentPrefix = "experiment-";
 
 interface Namespace {
   id: string;
@@ -48,7 +50,10 @@ export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
     [path, props.changes],
   );
   const [chosen, choose] = useState("");
-  const namespace = all.find((n) => n.title === chosen) ?? all.at(0);
+  // A change to the namespace of a running experiment would disturb it. Earlier experiments may have left theirs.
+  const isInUse = ({ title }: Namespace) => isRunning(cluster.experiment) && title.startsWith(experimentPrefix);
+  const namespace = all.find((n) => n.title === chosen) ?? all.find((n) => !isInUse(n)) ?? all.at(0);
+  const readOnly = namespace !== undefined && isInUse(namespace);
 
   function askTitle(method: string, at: string, old?: string) {
     const title = prompt("Title of the namespace", old);
@@ -74,23 +79,25 @@ export function Data({ cluster, ...props }: Props & { cluster: Cluster }) {
         <button class="small" onClick={() => askTitle("POST", path)}>
           New namespace
         </button>
-        {namespace && (
+        {namespace && !readOnly && (
           <button class="small" onClick={() => askTitle("PUT", `${path}/${namespace.id}`, namespace.title)}>
             Rename
           </button>
         )}
-        {namespace && (
+        {namespace && !readOnly && (
           <button class="small" onClick={() => remove(namespace)}>
             Delete namespace
           </button>
         )}
       </div>
+      {readOnly && <p class="note">While an experiment runs, you can only read its namespace. A change would disturb it.</p>}
       <Problem text={error} />
       {namespace && (
         <Keys
           key={namespace.id}
           path={`${path}/${namespace.id}`}
           title={namespace.title}
+          readOnly={readOnly}
           {...props}
           changes={changes}
         />
@@ -111,7 +118,7 @@ const isRounded = (json: unknown): boolean =>
     ? Object.values(json).some(isRounded)
     : typeof json === "number" && Math.abs(json) > Number.MAX_SAFE_INTEGER;
 
-function Keys({ path, title, changes, change, watch }: Props & { path: string; title: string }) {
+function Keys({ path, title, readOnly, changes, change, watch }: Props & { path: string; title: string; readOnly: boolean }) {
   // Lists count against a quota, so they are not polled.
   const [query, setQuery] = useState({ prefix: "", cursor: "" });
   const { value: page, error } = useLoad(
@@ -152,7 +159,7 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
           max={maxKeyLength}
         />
         <button onClick={() => setQuery({ ...query, cursor: "" })}>List again</button>
-        <button onClick={() => setDraft({ key: "", value: "" })}>New key</button>
+        {!readOnly && <button onClick={() => setDraft({ key: "", value: "" })}>New key</button>}
       </div>
       <Problem text={error} />
       <div class="row keys">
@@ -169,7 +176,7 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
         )}
       </div>
       {draft && (
-        <Form submit={() => change(() => write("PUT", draft))}>
+        <Form submit={() => readOnly || change(() => write("PUT", draft))}>
           <Input
             label="Name"
             value={draft.key}
@@ -187,6 +194,7 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
               Content
               <textarea
                 rows={3}
+                readOnly={readOnly}
                 value={draft.value}
                 onInput={(e) => setDraft({ ...draft, value: e.currentTarget.value })}
               />
@@ -200,15 +208,19 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
           {draft.expiration && (
             <p class="note full">The key expires on {new Date(1000 * draft.expiration).toLocaleString()}.</p>
           )}
-          <button class="primary" disabled={draft.value === undefined}>
-            Write key
-          </button>
-          <button
-            type="button"
-            onClick={() => confirm(`Delete “${draft.key}” in every region?`) && change(() => write("DELETE", draft))}
-          >
-            Delete key
-          </button>
+          {!readOnly && (
+            <>
+              <button class="primary" disabled={draft.value === undefined}>
+                Write key
+              </button>
+              <button
+                type="button"
+                onClick={() => confirm(`Delete “${draft.key}” in every region?`) && change(() => write("DELETE", draft))}
+              >
+                Delete key
+              </button>
+            </>
+          )}
           <button type="button" onClick={() => setDraft(undefined)}>
             Cancel
           </button>
