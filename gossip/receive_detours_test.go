@@ -174,7 +174,7 @@ func TestTryAvoidsARegionThatHasNotAnswered(t *testing.T) {
 		r := newDetourRig("a1", "b1", "c1")
 		via := r.round("c1", "a1", "c1")
 		if answers {
-			r.NoteData(r.peers.Get("c1"), r.origin, 0) // the row of a large value
+			r.NoteAnswer(r.peers.Get("c1"), r.origin)
 		}
 		for second := 0; via == "" && second < 12; second++ {
 			via = r.round("b1", "a1", "c1")
@@ -182,6 +182,17 @@ func TestTryAvoidsARegionThatHasNotAnswered(t *testing.T) {
 		if via != want {
 			t.Errorf("c1 has answered: %v; the detour leads through %q, want %q", answers, via, want)
 		}
+	}
+}
+
+func TestRegionThatHasNotAnsweredIsTriedIfItIsTheOnlyOne(t *testing.T) {
+	r := newDetourRig("a1", "c1")
+	via := r.round("c1", "a1", "c1")
+	for range 10 {
+		via = r.round("a1", "a1", "c1")
+	}
+	if via != "c1" {
+		t.Errorf("the detour leads through %q, want c1", via)
 	}
 }
 

@@ -52,12 +52,12 @@ func (ds *detours) chooseRemote(now time.Duration, l *lag, t *try) *peer {
 //   - A neighbor of the writer avoids the links of the writer, and those of this region's fetcher.
 //   - The writer avoids only the latter.
 //
-// Every second turn puts the third regions last, in case their links are slow too.
+// Every second turn puts the third regions last, in case their links are slow too. A third
+// region that has not answered this node always comes last; see noteQuestion.
 //
 // The region of a remote source is left out, because this node probably has a single link to all of
 // it. The exception is the writer's region, unless the tries are paused, or this node is telling
-// others in its own region what it fetches, so that they can try that region instead. A third
-// region that has not answered is left out too; see noteQuestion.
+// others in its own region what it fetches, so that they can try that region instead.
 func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 	writerRegion := ds.regionOf(l.origin)
 	var slowRegion string
@@ -68,10 +68,12 @@ func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 		}
 	}
 
-	var third, nearWriter, writerItself []*peer
+	var third, nearWriter, writerItself, silent []*peer
 	for _, p := range ds.peers.All() {
 		switch {
-		case !p.far, p == t.source, p.Region == slowRegion, p.Region == t.silent, p.needsSnapshot, now < p.avoidUntil:
+		case !p.far, p == t.source, p.Region == slowRegion, p.needsSnapshot, now < p.avoidUntil:
+		case p.Region == t.silent:
+			silent = append(silent, p)
 		case p.ID == l.origin.Node:
 			writerItself = append(writerItself, p)
 		case p.Region == writerRegion:
@@ -80,9 +82,9 @@ func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 			third = append(third, p)
 		}
 	}
-	groups := [][]*peer{third, nearWriter, writerItself}
+	groups := [][]*peer{third, nearWriter, writerItself, silent}
 	if t.turn%2 == 1 {
-		groups = [][]*peer{nearWriter, writerItself, third}
+		groups = [][]*peer{nearWriter, writerItself, third, silent}
 	}
 	return slices.DeleteFunc(groups, func(group []*peer) bool { return len(group) == 0 })
 }

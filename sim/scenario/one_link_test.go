@@ -118,7 +118,7 @@ func (c linkCase) test(t *testing.T) {
 }
 
 func TestOneDegradedLinkKeepsTheBound(t *testing.T) {
-	testenv.LongOnly(t, "simulates about 500 scenarios")
+	testenv.LongOnly(t, "simulates about 600 scenarios")
 	for _, c := range linkCases() {
 		t.Run(c.String(), c.test)
 	}
@@ -248,6 +248,19 @@ assert: {always: contract}`
 			})
 		}
 	}
+}
+
+// A third region that was asked for a row may answer only with rows that the node has by then. If
+// the node took that region for silent, the slowest write would take over 6 s.
+func TestLateAnswerOfAThirdRegionCounts(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: rewritten
+time: {formed: true, warmup: 5s, run: 20s, settle: 200s}
+topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}, {id: ap-northeast, nodes: 2}]}
+store: {bound: 5s}
+workload: {mix: {put: 100%}, write: local, arrival: 3/s, values: 500kB, keys: 2}
+faults: [{at: 0s, do: net.bandwidth, rate: 64Kbit, link: "us-east <-> eu-west"}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%, le: 5s}]`)
 }
 
 // Even the shortest promised bound leaves a healthy cluster alone.
