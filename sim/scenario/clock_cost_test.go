@@ -534,6 +534,7 @@ func TestRunWaitsForClocksThatWereAllAhead(t *testing.T) {
 		"by the same amount":              clocksAhead("30s", "", "3m", "3m", "3m"),
 		"the last waits a little longer":  clocksAhead("30s", "", "3m", "3m50s"),
 		"the last is removed":             clocksAhead("30s", "", "3m", "2h"),
+		"a lone member admits the other":  clocksAhead("30s", "\n  - {at: 0s, for: 6s, do: member.leave, on: eu-west}", "3m", "3m"),
 		"beside a node that has no error": clocksAhead("30s", "\n  - {at: 2s, for: 4s, do: proc.wipe, on: us-east}", "3m", "3m", "3m"),
 	} {
 		t.Run(name, func(t *testing.T) {
