@@ -31,18 +31,22 @@ func nameOddSpace(text string) string {
 	return fmt.Sprintf("the character %U only looks like a space: replace it by an ordinary one throughout the file", space)
 }
 
-// firstOddSyntax returns an error at the first line of source that oddSyntax matches, or nil.
-func firstOddSyntax(source string) *Error {
+// blameOddSpace returns an error at the first odd space of source, which is not valid YAML. It
+// returns nil unless ordinary spaces would make it valid, because a text may have odd ones.
+func blameOddSpace(source string) *Error {
 	found := oddSyntax.FindStringIndex(source)
+	if found == nil {
+		found = oddSpace.FindStringIndex(source)
+	}
 	if found == nil {
 		return nil
 	}
-	start := source[found[0]:found[1]]
-	return &Error{
-		Line:   strings.Count(source[:found[0]], "\n") + 1,
-		Column: utf8.RuneCountInString(start),
-		Text:   nameOddSpace(start),
+	if _, err := parseYAML(oddSpace.ReplaceAllString(source, " ")); err != nil {
+		return nil
 	}
+	lines := strings.Split(source[:found[1]], "\n")
+	last := lines[len(lines)-1]
+	return &Error{Line: len(lines), Column: utf8.RuneCountInString(last), Text: nameOddSpace(last)}
 }
 
 // checkFieldNames returns an error at the first name of a field that begins with an odd space, or

@@ -22,6 +22,7 @@ func TestOddSpacesAreNamed(t *testing.T) {
 		"before braces":         {"topology: {regions: [fra]}\nfaults:\n~~- {do: proc.crash, on: fra}\n", 5},
 		"before a text":         {"doc: >\n~~What happens?\ntopology: {regions: [fra]}\n", 4},
 		"after a colon":         {"time:~3s\ntopology: {regions: [fra]}\n", 3},
+		"at the end of a line":  {"topology: {regions: [fra]}~\n", 3},
 		"after a comma":         {"topology: {regions: [fra]}\ntime: {run: 3s,~warmup: 1s}\n", 4},
 	} {
 		for _, space := range []rune{'\u00a0', '\u2003', '\u3000'} {
@@ -44,5 +45,17 @@ func TestTextMayHaveOddSpaces(t *testing.T) {
 	f := parse(t, small+"doc: |\n  \u00a0Indented: 5\u00a0s\n  # \u3000\n")
 	if !strings.Contains(f.Doc, "Indented: 5\u00a0s") {
 		t.Errorf("the text is %q", f.Doc)
+	}
+}
+
+func TestOddSpaceInATextIsNotBlamed(t *testing.T) {
+	for text, want := range map[string]string{
+		"doc: |\n  \u3000Indented\ntime: 1s\ntime: 2s\n":                              "already defined",
+		"script: {steps: [{at: 0s, who: a, do: get, key: k, value: \"1\u00a0000\"}]}": "has no effect",
+	} {
+		_, err := scenario.Parse([]byte(small + text))
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "U+") {
+			t.Errorf("the error is %q, want only %q", got, want)
+		}
 	}
 }

@@ -31,8 +31,8 @@ func errorAt(n ast.Node, format string, args ...any) *Error {
 	if n != nil {
 		at := n.GetToken().Position
 		e.Line, e.Column = at.Line, at.Column
-		if advice := nameOddSpace(n.GetToken().Value); advice != "" {
-			e.Text += "; " + advice
+		if t := n.GetToken(); t.Type == token.StringType && oddSyntax.MatchString(t.Value) {
+			e.Text += "; " + nameOddSpace(t.Value)
 		}
 	}
 	return e
@@ -54,7 +54,7 @@ func parseYAML(text string) (Field, error) {
 	}
 	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return Field{}, syntaxError(err, text)
+		return Field{}, cmp.Or(blameOddSpace(text), syntaxError(err, text))
 	}
 	if err := checkFieldNames(tokens); err != nil {
 		return Field{}, err
@@ -88,10 +88,6 @@ var unquotedStar = regexp.MustCompile(`(?m)^[^#"'\n]*\w: +\*`)
 // messages give no advice.
 func syntaxError(err error, source string) *Error {
 	e := malformed(err)
-	if odd := firstOddSyntax(source); odd != nil {
-		odd.Text += fmt.Sprintf(" (line %d is not valid YAML: %s)", e.Line, e.Text)
-		return odd
-	}
 	if strings.Contains(e.Text, "already defined") {
 		return e
 	}
