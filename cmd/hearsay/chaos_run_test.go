@@ -157,7 +157,7 @@ assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]`)
 	for change, want := range map[string]string{
 		"kv key put greeting hello --namespace":   `somebody else wrote the key "greeting"`,
 		"kv namespace delete --skip-confirmation": "somebody else deleted this run's namespace",
-		"kv namespace profile --set adversarial":  "changed the profile of this run's namespace to adversarial",
+		"kv namespace profile --set adversarial":  "changed the profile of this run's namespace",
 	} {
 		t.Run(change, func(t *testing.T) {
 			page := startDev(t, 1, 3).URL()

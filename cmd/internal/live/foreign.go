@@ -1,12 +1,13 @@
 package live
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/kv/profile"
 	"hearsay/sim/consistency"
 	"hearsay/store"
 )
@@ -29,26 +30,24 @@ func (r *run) ownsNamespace() bool { return r.app == nil || r.cfg.Sessions > 0 }
 
 // noteFailedWrite records a write that timed out or was refused. It requires r.mu.
 func (r *run) noteFailedWrite(o consistency.Op) {
-	if r.failedAt == nil {
-		r.failedAt = map[place]time.Duration{}
+	if r.failed == nil {
+		r.failed = map[place][]consistency.Op{}
 	}
 	where := place{key: o.Key, machine: int(o.Node)}
-	if first, ok := r.failedAt[where]; !ok || o.Invoked < first {
-		r.failedAt[where] = o.Invoked
-	}
+	r.failed[where] = append(r.failed[where], o)
 }
 
 // reportForeignWrite disturbs the run if a node has accepted a write that none of its requests can
-// explain. A request that failed can: it may have taken effect, and if it was refused, the checkers
-// must hear of that.
+// explain.
 func (r *run) reportForeignWrite(writes []*loggedWrite) {
-	for _, w := range writes {
-		if r.written[w.version] || w.writer == unknownWriter || !r.ownsNamespace() {
-			continue
+	hashes := map[store.Version]uint64{}
+	for c, versions := range r.seen {
+		for _, v := range versions {
+			hashes[v] = c.hash
 		}
-		// The time of the write is an estimate; see startEstimate.
-		latest := w.accepted + r.nodes[w.writer].start.roundTrip
-		if first, failed := r.failedAt[place{key: w.key, machine: w.writer}]; failed && first <= latest {
+	}
+	for _, w := range writes {
+		if r.written[w.version] || w.writer == unknownWriter || !r.ownsNamespace() || r.mayHaveCaused(w, hashes) {
 			continue
 		}
 		verb := "wrote"
@@ -60,31 +59,41 @@ func (r *run) reportForeignWrite(writes []*loggedWrite) {
 	}
 }
 
-// deletesNamespace reports whether a is the deletion of the run's namespace, which is a tombstone
-// with its ID in a system namespace.
-func (r *run) deletesNamespace(a client.Arrival) bool {
-	return a.Tombstone && a.Key == r.namespaceID && strings.HasPrefix(a.Namespace, store.SystemPrefix)
+// mayHaveCaused reports whether w may come from a write of the run that failed. hashes has the
+// contents of the versions that somebody has seen.
+//
+// Such a request can take effect at any later time, as after a pause of its node. It explains
+// another value than its own only if the node accepted that while the request was under way. The
+// store may have damaged the value then, which the checkers must be able to report.
+func (r *run) mayHaveCaused(w *loggedWrite, hashes map[store.Version]uint64) bool {
+	hash, isSeen := hashes[w.version]
+	inaccuracy := r.nodes[w.writer].start.roundTrip // of w.accepted; see startEstimate
+	return slices.ContainsFunc(r.failed[place{key: w.key, machine: w.writer}], func(o consistency.Op) bool {
+		hasOtherValue := isSeen && hash != o.Hash
+		return o.Invoked <= w.accepted+inaccuracy && (!hasOtherValue || w.accepted-inaccuracy <= o.Returned)
+	})
 }
 
-// noteDeletion records that the namespace was deleted at the given time of the run. An Application
-// may delete the one that it was given. It requires r.mu.
-func (r *run) noteDeletion(at time.Duration) {
-	r.isDeleted = true
-	if r.ownsNamespace() {
-		r.disturbNamespace(at, "deleted this run's namespace")
-	}
-}
-
-// reportForeignProfile disturbs the run if its namespace has another profile than it has set.
-func (r *run) reportForeignProfile(ctx context.Context) {
-	if !r.ownsNamespace() || r.audit.disturbance() != nil {
+// noteSetting examines the arrival of a write outside the run's namespace, at the given time of the
+// run. The state of that namespace is stored under its ID in system namespaces, where a tombstone
+// means that it is deleted. An Application may delete the one that it was given, or change its
+// profile. noteSetting requires r.mu.
+func (r *run) noteSetting(a client.Arrival, v store.Version, at time.Duration) {
+	if a.Key != r.namespaceID || !strings.HasPrefix(a.Namespace, store.SystemPrefix) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	got, err := r.cluster.Nodes[0].account().Profile(ctx, r.namespaceID)
-	if err == nil && got != r.cfg.Profile.String() { // a namespace that is missing is left to the checkers
-		r.disturbNamespace(r.now(), "had changed the profile of this run's namespace to %s", got)
+	var change string
+	switch isProfile := a.Namespace == profile.Unset(r.namespaceID).Key.Namespace; {
+	case a.Tombstone && !isProfile:
+		r.isDeleted = true
+		change = "deleted this run's namespace"
+	case isProfile && r.profileBy == (store.Version{}):
+		r.profileBy = v
+	case isProfile && v != r.profileBy:
+		change = "changed the profile of this run's namespace"
+	}
+	if change != "" && r.ownsNamespace() {
+		r.disturbNamespace(at, "%s", change)
 	}
 }
 

@@ -160,11 +160,12 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 			r.arrivals.advance(machine, a.Origin, advance{seq: a.Seq, at: at})
 			continue
 		}
-		if r.deletesNamespace(a) {
-			r.noteDeletion(at)
-		}
 		v, err := store.ParseVersion(a.Version)
-		if err != nil || a.Namespace != r.namespaceID {
+		if err != nil {
+			continue
+		}
+		if a.Namespace != r.namespaceID {
+			r.noteSetting(a, v, at)
 			continue
 		}
 		w := r.arrivals.add(machine, a.Key, r.client.shiftVersion(v), at)
