@@ -24,7 +24,8 @@ The URLs belong to a proxy, which injects the faults named client.* and reports 
 the command observed. Name each of its clients in the header Hearsay-Session to have their sessions
 checked. The run fails with code 12 if the command fails or outlasts --grace, and with code 13 if
 it ends before the last fault begins or meets no fault. To meet a partition, it must use URLs on
-both sides. The command's output goes to standard error.`
+both sides. The command has neither standard input nor a terminal, and its output goes to standard
+error. Its no_proxy and NO_PROXY include this machine.`
 
 // splitCommand separates the arguments before "--" from the command after it.
 func splitCommand(cmd *cobra.Command, args []string) (before, command []string) {

@@ -31,7 +31,7 @@ scenario can pass only if it also has an assertion that real nodes can check.
 A running cluster needs exactly as many regions and nodes as the scenario, and no active faults.
 It supplies the settings that the scenario leaves out, such as the propagation bound, and must
 have those that the scenario states. It keeps its own network delays. If somebody heals or adds
-a fault or restarts a node during a run, the run is reported as not checked.
+a fault, restarts a node or changes the run's namespace, the run is reported as not checked.
 
 Each run creates the namespace experiment-NAME-NUMBER, and deletes it if the run passes. If a run
 with --target local fails, the data and logs of its nodes are kept.

@@ -222,7 +222,7 @@ function Keys({ path, title, readOnly, changes, change, watch }: Props & { path:
             </>
           )}
           <button type="button" onClick={() => setDraft(undefined)}>
-            Cancel
+            {readOnly ? "Close the key" : "Cancel"}
           </button>
         </Form>
       )}
