@@ -24,7 +24,8 @@ func TestSurvivesLossOf(t *testing.T) {
 	}{
 		{"all nodes are healthy", func(*World) {}, []int{0}, true},
 		{"another node is draining", drain, []int{0}, false},
-		{"the draining node loses its disk too", drain, []int{0, 1}, true},
+		{"the draining node loses its own disk", drain, []int{1}, true},
+		{"no majority remains", func(*World) {}, []int{0, 1}, false},
 		{"another node crashed while it was draining", interruptDrain, []int{0}, false},
 		{"no other node holds the stable writes", raiseStable, []int{0}, false},
 	} {
