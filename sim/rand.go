@@ -93,6 +93,15 @@ type Distribution []Quantile
 // Min returns the least outcome of t, which must not be empty.
 func (t Distribution) Min() int64 { return t[0].Value }
 
+// Mean returns the mean outcome of t, which is linear between its quantiles.
+func (t Distribution) Mean() (mean int64) {
+	for i := 1; i < len(t); i++ {
+		middle := t[i-1].Value/2 + t[i].Value/2
+		mean += middle / Certain * int64(t[i].Below-t[i-1].Below)
+	}
+	return mean
+}
+
 // valid reports whether t is absent, or a complete table without negative values.
 func (t Distribution) valid() bool {
 	for i, q := range t {

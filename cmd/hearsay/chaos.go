@@ -202,22 +202,23 @@ func parseGroups(args []string) (groups [][]string, err error) {
 func addParamFlags(cmd *cobra.Command, spec fault.Spec) func() (fault.Spec, error) {
 	flags := cmd.Flags()
 	params := fault.Params(spec)
+	flagName := func(p fault.Param) string { return strings.ReplaceAll(p.Name, "_", "-") }
 	for _, p := range params {
 		usage := p.Help + "; a `value` from " + p.Range()
 		switch {
 		case p.Unit == fault.UnitBool:
-			flags.Bool(p.Name, false, p.Help)
+			flags.Bool(flagName(p), false, p.Help)
 		case p.Required:
-			flags.String(p.Name, "", usage+" (required)")
-			cmd.Example += " --" + p.Name + " " + p.Unit.Example()
+			flags.String(flagName(p), "", usage+" (required)")
+			cmd.Example += " --" + flagName(p) + " " + p.Unit.Example()
 		default:
-			flags.String(p.Name, p.Unit.Format(p.Default), usage)
+			flags.String(flagName(p), p.Unit.Format(p.Default), usage)
 		}
 	}
 	return func() (fault.Spec, error) {
 		values := map[string]string{}
 		for _, p := range params {
-			if text := flags.Lookup(p.Name).Value.String(); text != "" {
+			if text := flags.Lookup(flagName(p)).Value.String(); text != "" {
 				values[p.Name] = text
 			}
 		}

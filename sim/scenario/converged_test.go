@@ -50,7 +50,8 @@ func TestConvergedIsALowerBoundIfTheClientsStopFirst(t *testing.T) {
 
 func TestBusyLinkIsNoViolationOfConvergence(t *testing.T) {
 	const asserts = "assert: [{always: contract}, {always: convergence}, {always: no_lost_acked_write}]\n"
-	c := firstCase(t, steadyWriter(40)+asserts)
+	const shortSettle = "time: {settle: 30s}\n"
+	c := firstCase(t, steadyWriter(40)+shortSettle+asserts)
 	r := runCase(t, c)
 	wantCode(t, r, scenario.Coverage)
 	if why := r.Unchecked(); !strings.Contains(why, "time.settle") {
@@ -62,12 +63,12 @@ func TestBusyLinkIsNoViolationOfConvergence(t *testing.T) {
 	}
 
 	t.Run("nor a pass in a shrunk plan", func(t *testing.T) {
-		shrunk := firstCase(t, steadyWriter(40))
+		shrunk := firstCase(t, steadyWriter(40)+shortSettle)
 		shrunk.Config.Absent = []int{}
 		wantCode(t, runCase(t, shrunk), scenario.Coverage)
 	})
 	t.Run("unless the file sets the length", func(t *testing.T) {
-		r := run(t, steadyWriter(40)+"time: {run: 30s}")
+		r := run(t, steadyWriter(40)+"time: {run: 30s, settle: 30s}")
 		wantCode(t, r, scenario.Liveness)
 		if message := r.FailureMessage(); !strings.Contains(message, "time.settle") {
 			t.Errorf("the failure is %q, want advice", message)
@@ -75,14 +76,21 @@ func TestBusyLinkIsNoViolationOfConvergence(t *testing.T) {
 	})
 	t.Run("but an idle one is", func(t *testing.T) {
 		// The last messages keep their delay, and so arrive after the deadline.
-		wantCode(t, run(t, steadyWriter(1)+"faults: {do: net.delay, by: 2m}"), scenario.Liveness)
+		wantCode(t, run(t, steadyWriter(1)+shortSettle+"faults: {do: net.delay, by: 2m}"), scenario.Liveness)
+	})
+	t.Run("the default allows for a backlog, and for delayed messages", func(t *testing.T) {
+		mustHold(t, steadyWriter(40)+asserts)
+		mustHold(t, steadyWriter(1)+asserts+"time: 30s\nfaults: {do: net.delay, by: 2m}")
+	})
+	t.Run("but not for any backlog", func(t *testing.T) {
+		wantCode(t, run(t, steadyWriter(100)+asserts), scenario.Coverage)
 	})
 }
 
 // The writes of a short cut arrive soon, although later ones are still waiting at the end.
 func TestLowerBoundOfConvergedIsTrue(t *testing.T) {
 	text := steadyWriter(40) + "faults: {for: 2s, do: net.cut, on: b}\nassert: {measure: converged}\n"
-	bound := measured(run(t, text), 0)
+	bound := measured(run(t, text+"time: {settle: 30s}"), 0)
 	exact := measured(run(t, text+"time: {run: 40s, settle: 5m}"), 0)
 	if !bound.Censored || bound.Value > exact.Value {
 		t.Errorf("converged is %+v, but %v s in a longer run", bound, exact.Value)
@@ -103,4 +111,26 @@ func TestPartitionThatEndsWithTheRunDoesNotPassConverged(t *testing.T) {
 	wantVerdicts(t, far+beside, map[string][]string{limit: {"not checked"}})
 	// Without for, no length would be enough.
 	mustHold(t, text+"faults: {at: 5s, do: net.cut, on: b}\nassert: "+limit)
+}
+
+// A node that is down counts only until it is forgotten, whatever has stopped it.
+func TestForgottenNodeDelaysNoWrite(t *testing.T) {
+	for _, stop := range []string{"proc.crash", "proc.stop", "disk.fsync_fail"} {
+		mustHold(t, small+`time: 20s
+faults:
+  - {at: 2s, for: 17s, do: `+stop+`, on: b-1}
+  - {at: 8s, do: member.forget, on: b-1, by: a-1}
+assert: {expect: propagation, quantile: 100%, after: 12s, within: 3s, le: 1s}`)
+	}
+}
+
+// The cut takes close to a second to repair. A fault that lasts until the end must not hide that.
+func TestLastingFaultDoesNotHideARecovery(t *testing.T) {
+	for _, lasting := range []string{"disk.slow, by: 1ms", "proc.slow, by: 1ms", "net.corrupt, p: 0.1%"} {
+		mustHold(t, small+`time: 10s
+faults:
+  - {do: `+lasting+`, on: a-1}
+  - {at: 2s, for: 5s, do: net.cut, on: b}
+assert: {expect: converged, ge: 300ms}`)
+	}
 }

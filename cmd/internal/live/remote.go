@@ -72,7 +72,7 @@ func (r *run) travel(ctx context.Context, p path, deadline time.Duration) bool {
 		if f.IsPartition() {
 			return false
 		}
-		if delay, ok := f.Spec.(fault.NetDelay); ok {
+		if delay, ok := f.Spec.(fault.NetDelay); ok && !delay.OnlyReplication {
 			arrival += delay.By
 		}
 	}

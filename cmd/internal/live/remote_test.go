@@ -36,6 +36,10 @@ func TestClientEmulatesTheLinkToADistantNode(t *testing.T) {
 	}{
 		"no fault":        {served: 60 * ms, latency: 100 * ms, outcome: consistency.OK},
 		"a slow response": {faults: oneWay(fault.NetDelay{By: time.Second}, 0, 1), served: 60 * ms, latency: 1100 * ms, outcome: consistency.OK},
+		"a lagging replica": {
+			faults: oneWay(fault.NetDelay{By: time.Second, OnlyReplication: true}, 0, 1),
+			served: 60 * ms, latency: 100 * ms, outcome: consistency.OK,
+		},
 		"a lost request":  {faults: oneWay(fault.NetCut{}, 1, 0), latency: sim.Timeout, outcome: consistency.Fail},
 		"a lost response": {faults: oneWay(fault.NetCut{}, 0, 1), served: 60 * ms, latency: sim.Timeout, outcome: consistency.Info},
 		"a failover":      {faults: oneWay(fault.NetCut{}, 1, 0), failover: true, served: 60 * ms, latency: 100 * ms, outcome: consistency.OK},

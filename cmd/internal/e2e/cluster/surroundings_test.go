@@ -138,7 +138,7 @@ func TestReportOfAnotherUser(t *testing.T) {
 	} {
 		cmd := exec.CommandContext(t.Context(), "./hearsay", append([]string{"sim", "run", "x.yaml"}, tt.flags...)...)
 		cmd.Dir = dir
-		cmd.Env = []string{} // other tests switch reports off
+		cmd.Env = []string{}   // other tests switch reports off
 		if os.Geteuid() == 0 { // root may write anywhere
 			const nobody = 65534
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
