@@ -21,6 +21,10 @@ type Provenance struct {
 	Profile string `json:"profile,omitempty"`
 	// Entry is nil if the node has no entry for the key.
 	Entry *HeldEntry `json:"holds"`
+	// Hidden says that the profile hides Entry, so that a get without a bookmark would return the
+	// older entry Shown. Shown is nil if that get would find no entry.
+	Hidden bool       `json:"hidden,omitempty"`
+	Shown  *HeldEntry `json:"shows,omitempty"`
 }
 
 // A HeldEntry is the entry that one node stores for a key.

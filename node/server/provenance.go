@@ -39,7 +39,17 @@ func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, er
 		return result, fmt.Errorf("get %q: %w", key, err)
 	}
 	result.Entry = s.describeEntry(v, e)
-	return result, nil
+	if result.Profile == "" {
+		return result, nil
+	}
+
+	old, pinned, err := s.profiles.Peek(v.Now, e.Key)
+	isLive := func(e *store.Entry) bool { return e != nil && e.Live(v.Wall()) }
+	result.Hidden = pinned && e.Supersedes(old) && (isLive(e) || isLive(old))
+	if result.Hidden && old != nil {
+		result.Shown = s.describeEntry(v, old)
+	}
+	return result, err
 }
 
 func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {

@@ -513,3 +513,36 @@ func TestEvictedLargeValueIsNotServed(t *testing.T) {
 		r.want("k", "new")
 	})
 }
+
+func TestPeekAgreesWithAGetAndChangesNothing(t *testing.T) {
+	peek := func(r *replica) string {
+		e, pinned := r.table.Peek(r.now, key("k"))
+		if !pinned {
+			e, _ = r.disk.Get(key("k"))
+		}
+		return string(e.Value)
+	}
+	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+		r := newReplica(t, profile.Config{Default: p})
+		r.receive(near, 0, put("k", "old"))
+		r.want("k", "old")
+		r.receive(far, 0, put("k", "new"))
+		seen := map[string]bool{}
+		for range 70 {
+			value := peek(r)
+			seen[value] = true
+			r.want("k", value)
+			r.wait(time.Second)
+		}
+		if !seen["old"] || !seen["new"] {
+			t.Errorf("%v has shown only %v", p, seen)
+		}
+	}
+
+	r := newReplica(t, profile.Config{Default: profile.WorkersKV, Quota: profile.Quota{profile.Reads: 1}})
+	r.receive(near, 0, put("k", "old"))
+	peek(r)
+	r.receive(far, 0, put("k", "new"))
+	r.wait(profile.MaxReplicationDelay)
+	r.want("k", "new") // neither from a cache nor beyond the quota
+}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/kv/profile"
@@ -58,6 +59,15 @@ func (p *Profiles) Age(d time.Duration) error {
 		t.Age(d)
 		return nil
 	})
+}
+
+// Peek calls profile.Table.Peek.
+func (p *Profiles) Peek(now clock.Reading, key store.Key) (e *store.Entry, pinned bool, err error) {
+	err = p.access(func(t *profile.Table) error {
+		e, pinned = t.Peek(now, key)
+		return nil
+	})
+	return e, pinned, err
 }
 
 // Evictions returns the value of profile.Table.Evictions. It may also be called after Close.
