@@ -35,6 +35,36 @@ func twoWrites() *consistency.History {
 	return h
 }
 
+// b has both writes, but reads find nothing at 50 ms, the first write at 900 ms, and the second at
+// 950 ms. Nobody reads at c.
+func TestWriteIsShownAfterTheLastReadThatMissesIt(t *testing.T) {
+	h := twoWrites()
+	b, c := h.Node("b", "here"), h.Node("c", "there")
+	get := func(at time.Duration, v store.Version, hash uint64) {
+		h.Add(consistency.Op{Node: b, Key: "k", Kind: consistency.Get, Invoked: at, Returned: at, Version: v, Hash: hash})
+	}
+	get(50*time.Millisecond, store.Version{}, 0)
+	get(900*time.Millisecond, version("1@a"), 0)
+	get(950*time.Millisecond, version("2@a"), 1)
+	x := h.Index(consistency.Options{})
+
+	for _, tt := range []struct {
+		node             uint32
+		fastest, slowest int64
+		unread           uint64
+	}{
+		{node: b, fastest: ms(50), slowest: ms(800)},
+		{node: c, fastest: ms(401), slowest: ms(501), unread: 2},
+	} {
+		scoped := x.Within(consistency.Scope{Nodes: []uint32{tt.node}})
+		times := scoped.UntilShown().Propagation("", consistency.Million)
+		fastest, slowest := times.Quantile(1).Value, times.Quantile(consistency.Million).Value
+		if unread := scoped.Unread(""); fastest != tt.fastest || slowest != tt.slowest || unread != tt.unread {
+			t.Errorf("%+v: the writes take %d and %d ns, and %d are unread", tt, fastest, slowest, unread)
+		}
+	}
+}
+
 // A node that has the second write counts for the first too.
 func TestPropagationOfAnOverwrittenWrite(t *testing.T) {
 	const half, all = consistency.Million / 2, consistency.Million

@@ -10,6 +10,8 @@ import (
 type Spread struct {
 	Write Op
 	Nodes []Receipt // by node
+	// IsRead says that another node than the writer has read the key afterwards.
+	IsRead bool
 }
 
 // A Receipt says when a node had a write. Its times are nanoseconds since the client sent the
@@ -67,6 +69,7 @@ func (x *Index) spread(w *spreadWrite) Spread {
 			}
 		}
 		s.Nodes = append(s.Nodes, r)
+		s.IsRead = s.IsRead || x.isReadAt(&x.h.ops[w.op], node)
 	}
 	return s
 }

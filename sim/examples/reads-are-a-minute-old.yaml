@@ -18,5 +18,6 @@ assert:
   - {always: region_read_your_writes}
   - {always: honest_staleness}
   - {always: bounded_staleness}
+  - {measure: propagation, quantile: p50} # until no reader misses the write any more
   - {measure: stale_reads}
   - {measure: staleness, quantile: 100%}

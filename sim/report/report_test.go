@@ -377,6 +377,7 @@ time: {run: 10s}
 store: {bound: 4s}
 topology: {regions: [fra, nyc]}
 script: {steps: [{at: 1s, who: ann, do: put, key: k, value: v, node: fra-1}]}
+assert: {always: contract}
 `
 	const cut = "faults: [{for: 9s, do: net.isolate, on: fra}]"
 	r := newReport("late", runScenario(t, text+cut, 1), runScenario(t, text, 2), runScenario(t, text+cut, 3))

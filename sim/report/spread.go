@@ -17,6 +17,11 @@ type Spread struct {
 	Faults  []SpreadFault       `json:"faults"`
 	End     float64             `json:"end"` // of the run
 	Writes  []SpreadWrite       `json:"writes"`
+	// Profile is the name of a profile that hides writes. Writes then have the times from which
+	// readers see them, as the metric propagation does.
+	Profile string `json:"profile,omitempty"`
+	// OvertakesPushes says that the times owe more to what runs underneath the strategy than to it.
+	OvertakesPushes bool `json:"overtakes_pushes,omitempty"`
 }
 
 // A SpreadFault is a fault with its PlainName.
@@ -36,6 +41,8 @@ type SpreadWrite struct {
 	// Absent says when nodes do not count, and Lost when they lack the write again.
 	Absent []NodePeriod `json:"absent,omitempty"`
 	Lost   []NodePeriod `json:"lost,omitempty"`
+	// Unread says that no other node has read the key afterwards, so Arrived ignores a profile.
+	Unread bool `json:"unread,omitempty"`
 }
 
 // A NodePeriod is a period in the life of a node. To is nil if it never ends.
@@ -75,12 +82,16 @@ func (r *analyzedRun) spread() *Spread {
 		return nil
 	}
 	s := &Spread{Regions: r.Case.Locations, Home: cfg.Topology.Home, Faults: []SpreadFault{}, End: r.since(int64(r.Result.At))}
-	for _, one := range r.Index.Spreads(r.spreadMoments()) {
+	for _, one := range r.Propagated().Spreads(r.spreadMoments()) {
 		s.Writes = append(s.Writes, r.spreadWrite(one))
 	}
 	if s.Writes == nil {
 		return nil
 	}
+	if r.HidesWrites() {
+		s.Profile = cfg.Profile.String()
+	}
+	s.OvertakesPushes = r.OvertakesPushes()
 	for _, f := range r.faults() {
 		if f.Kind == (fault.MemberJoin{}).Kind().Name { // it lasts until the join, which the dots show
 			continue
@@ -115,7 +126,7 @@ func (r *analyzedRun) spreadMoments() (moments []time.Duration) {
 }
 
 func (r *analyzedRun) spreadWrite(s consistency.Spread) SpreadWrite {
-	w := SpreadWrite{At: r.since(int64(s.Write.Invoked)), Node: int(s.Write.Node)}
+	w := SpreadWrite{At: r.since(int64(s.Write.Invoked)), Node: int(s.Write.Node), Unread: r.HidesWrites() && !s.IsRead}
 	for node, receipt := range s.Nodes {
 		w.Arrived = append(w.Arrived, roundedSeconds(receipt.Arrived))
 		if left := roundedSeconds(receipt.Left); left != nil {

@@ -46,6 +46,27 @@ script:
 	}
 }
 
+func TestLateWritesAreNotedOnlyIfTheySurprise(t *testing.T) {
+	const (
+		head    = pair + "time: 10s\nstore: {bound: 4s}\n"
+		cut     = "faults: {for: 9s, do: net.isolate, on: b}\n"
+		measure = "assert: {measure: propagation}"
+	)
+	for text, want := range map[string]bool{
+		cut + measure:                      false,
+		cut + "assert: {always: contract}": true,
+		"network: {bandwidth: 100Kbit}\nworkload: {values: 5kB, keys: 100000}\n" + measure:                   false,
+		"network: {loss: 50%}\nfaults: {do: client.delay, on: a, for: 1s}\n" + measure:                       true, // a fault that is skipped
+		"network: {loss: 50%}\n" + measure:                                                                   true,
+		"faults: [{for: 9s, do: net.isolate, on: b}, {at: 6s, do: member.forget, on: b, by: a}]\n" + measure: true,
+	} {
+		r := run(t, strings.Replace(head, "at: [0, 0]", "at: [0, 0], nodes: 2", 1)+text)
+		if got := r.LateWritesSurprise(); got != want || r.LateWrites.Late == 0 {
+			t.Errorf("%s: %v; noted: %v, want %v", text, r.LateWrites, got, want)
+		}
+	}
+}
+
 func TestSlightDriftLeavesStalenessChecked(t *testing.T) {
 	mustHold(t, far+"time: {run: 5s}\nfaults: [{for: 5s, do: clock.drift, ppm: 1, on: b}]\nassert: [{always: honest_staleness}]")
 }

@@ -45,15 +45,108 @@ func (r *Run) cacheNotes() []string {
 		"raise time.run, so that clients read for at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
 }
 
+// measuresFreshness reports whether a measures how soon readers get the writes.
+func measuresFreshness(a Assertion) bool {
+	return a.Verb == Measure && slices.Contains([]string{propagation, "stale_reads", "staleness", visibility}, a.Subject)
+}
+
+// shortRunNotes says so if the file measures stale reads, and its own time.run is less than twice
+// the time for which it hides a write.
+func (r *Run) shortRunNotes() []string {
+	c := r.Case
+	measuresStaleReads := func(a Assertion) bool {
+		begins, _ := a.period()
+		return measuresFreshness(a) && a.Subject != propagation && begins < c.Config.Warmup+c.hiddenFor
+	}
+	if c.defaultLength || c.Config.Script != nil || c.Config.For-c.Config.Warmup >= 2*c.hiddenFor || !slices.ContainsFunc(c.Asserts, measuresStaleReads) {
+		return nil
+	}
+	return []string{"a run begins with no write on its way, and this one is short for the time that its writes take, " +
+		"so it understates how often and how far reads are stale: raise time.run, or leave it out"}
+}
+
+// overloadNotes says so if the file measures freshness behind a limited link, and its clients
+// write more than that link carries until the run ends. Under such a load, the time of a write
+// grows in proportion to when it is made, so that of the last quarter is 7/3 of the second one's.
+func (r *Run) overloadNotes() []string {
+	cfg := &r.Result.Config
+	hasEnd := func(w sim.Workload) bool { return w.End > 0 && !w.Preload }
+	isLimited := cfg.Network.Rate > 0 || slices.ContainsFunc(cfg.Faults, r.isLastingLimit)
+	isPassing := func(f sim.Fault) bool { return !r.isBackground(f) }
+	if !isLimited || !slices.ContainsFunc(r.Case.Asserts, measuresFreshness) {
+		return nil
+	}
+	if slices.ContainsFunc(cfg.Workloads, hasEnd) || slices.ContainsFunc(cfg.Faults, isPassing) {
+		return nil
+	}
+	quarter := (cfg.For - cfg.Warmup) / 4
+	medianFrom := func(begin time.Duration) int64 {
+		period := r.within(&consistency.Scope{From: int64(begin), To: int64(begin + quarter)})
+		return period.arrivalTimes("", consistency.Million).Quantile(consistency.Million / 2).Value
+	}
+	early, late := medianFrom(cfg.Warmup+quarter), medianFrom(cfg.For-quarter)
+	if late <= int64(backlogAge) || late <= early*3/2 {
+		return nil
+	}
+	return []string{"the clients write more than a link carries, so its backlog was still growing at the end, " +
+		"and a longer run would give worse results: lower the load, or end it with until"}
+}
+
+// detourNotes says so if the file measures the effect of a cut or delayed link, and the writes
+// have taken another way.
+func (r *Run) detourNotes() []string {
+	if !slices.ContainsFunc(r.Case.Asserts, measuresFreshness) || !slices.ContainsFunc(r.Case.Config.Faults, r.wasBypassed) {
+		return nil
+	}
+	return []string{"writes went around the faulty link, through other nodes, and arrived sooner than that link could bring them: " +
+		"to keep them from a region, put the fault on all of its links, with on: REGION"}
+}
+
+// wasBypassed reports whether f cuts or delays a link, and the median write of its first half
+// reached the far end sooner than that link allows.
+func (r *Run) wasBypassed(f sim.Fault) bool {
+	hasThirdParty := len(f.From)+len(f.To) < len(r.Case.Config.Topology.Home)
+	if len(f.From) == 0 || len(f.To) == 0 || !hasThirdParty || isDrawn(f) {
+		return false
+	}
+	half := (min(f.At+f.For, r.Result.Config.For) - f.At) / 2
+	var least time.Duration // that such a write needs on the link
+	if delay, ok := f.Spec.(fault.NetDelay); ok {
+		least = delay.By - delay.By/thousand*time.Duration(delay.Jitter.Permille())
+	} else if f.IsPartition() {
+		least = half
+	}
+	if least == 0 || half <= 0 {
+		return false
+	}
+	topology := r.Case.Config.Topology
+	during := r.within(&consistency.Scope{Nodes: numbers(f.To), From: int64(f.At), To: int64(f.At + half)})
+	median := during.arrivalTimes(topology.Regions[topology.Home[f.From[0]]], consistency.Million).Quantile(consistency.Million / 2)
+	return median.Of > 0 && !median.Censored && median.Value < int64(least)
+}
+
+// LateWritesSurprise reports whether the late writes of r deserve a note. They do not if the file's
+// own fault or limit of bandwidth explains them, unless some never arrived, or the run would
+// otherwise seem to have kept the bound because contract holds.
+func (r *Run) LateWritesSurprise() bool {
+	cfg := &r.Case.Config
+	happened := func(f sim.Fault) bool {
+		return !slices.ContainsFunc(r.Result.Denials, func(d sim.Denial) bool { return d.Fault != nil && d.Fault.ID == f.ID })
+	}
+	isExplained := slices.ContainsFunc(cfg.Faults, happened) || (cfg.Network != nil && cfg.Network.Rate > 0)
+	contractHolds := func(v Verdict) bool { return v.Assertion.Subject == Contract && v.Holds }
+	return r.LateWrites.Late > 0 && (!isExplained || r.LateWrites.NeverArrived > 0 || slices.ContainsFunc(r.Verdicts, contractHolds))
+}
+
+// OvertakesPushes reports whether the writes arrived much sooner than the run's strategy brought
+// them.
+func (r *Run) OvertakesPushes() bool { return r.overtakesPushes(Assertion{Subject: propagation}) }
+
 // strategyNotes says so if the file measures propagation, and that describes what runs underneath
 // its strategy.
 func (r *Run) strategyNotes() []string {
 	measuresPushes := func(a Assertion) bool { return a.Subject == "push_time" }
-	wasPushed := func(w sim.PushedWrite) bool { return len(w.Reached) > 1 }
-	if r.Case.Config.Strategy.IsRelay() || slices.ContainsFunc(r.Case.Asserts, measuresPushes) {
-		return nil
-	}
-	if !slices.ContainsFunc(r.Result.Writes, wasPushed) || !slices.ContainsFunc(r.Case.Asserts, r.overtakesPushes) {
+	if slices.ContainsFunc(r.Case.Asserts, measuresPushes) || !slices.ContainsFunc(r.Case.Asserts, r.overtakesPushes) {
 		return nil
 	}
 	return []string{"writes arrived sooner than a strategy brought them, because a writer always pushes to its own region " +
@@ -63,14 +156,15 @@ func (r *Run) strategyNotes() []string {
 // overtakesPushes reports whether a is about propagation, and the pushes of the median write took
 // over a quarter longer to reach as many nodes.
 func (r *Run) overtakesPushes(a Assertion) bool {
-	if a.Subject != "propagation" {
+	wasPushed := func(w sim.PushedWrite) bool { return len(w.Reached) > 1 }
+	if a.Subject != propagation || r.Case.Config.Strategy.IsRelay() || !slices.ContainsFunc(r.Result.Writes, wasPushed) {
 		return false
 	}
 	median := &Assertion{Permille: thousand / 2, Reach: a.Reach}
 	if a.Scope != nil { // push_time can select only a period
 		median.Scope = &consistency.Scope{From: a.Scope.From, To: a.Scope.To}
 	}
-	arrived := r.within(median.Scope).propagation("", median.reach()).Quantile(median.quantile()).Value
+	arrived := r.within(median.Scope).arrivalTimes("", median.reach()).Quantile(median.quantile()).Value
 	return r.pushTime(median).Value > arrived+arrived/4
 }
 

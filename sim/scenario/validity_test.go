@@ -125,6 +125,30 @@ workload:
 		predict("t_visibility, at: 30s", "(t + 2 s) / 62 s", 32.0/62, 0.1),
 		predict("t_visibility, at: 52s", "(t + 2 s) / 62 s", 54.0/62, 0.06),
 		predict("t_visibility, at: 62s", "1", 1, 0.01),
+		predict("propagation, quantile: 50%", "62 s / 2 − 3 s", 28, 0.08),
+		predict("propagation, quantile: 90%", "0.9 · 62 s − 3 s", 52.8, 0.04),
+	},
+}, {
+	name: "Hidden writes",
+	scenario: far + `time: {formed: true, run: 40m}
+store: {profile: adversarial}
+workload:
+  - {weights: {a: 1}, arrival: {rate: 0.1/s}, keys: {count: 100}, mix: {put: 100%}}
+  - {weights: {b: 1}, arrival: {rate: 50/s}, keys: {count: 100}, mix: {get: 100%}}`,
+	predictions: []prediction{
+		predict("propagation, quantile: 50%", "45 s − 2 s", 43, 0.07),
+		predict("propagation, quantile: 90%", "57 s − 2 s", 55, 0.04),
+		predict("late_writes", "0", 0, 0),
+	},
+}, {
+	name: "A replica that lags", faulty: true,
+	scenario: far + `time: {formed: true, run: 20m}
+faults: [{do: net.delay, by: 300ms, on: b, only_replication: true}]
+workload: {sessions: 1, weights: {b: 1}, arrival: {think: exp(200ms)}, keys: 1, mix: {get: 50%, put: 50%},
+  session: {route: primary-writes, primary: a-1}}`,
+	predictions: []prediction{
+		predict("read_your_writes.violated", "1 − exp(−L / 400 ms)", 1-math.Exp(-0.75), 0.06),
+		predict("latency, kind: put, quantile: 50%", "2d + s", 2*delay+syncTime, 0.001),
 	},
 }, {
 	name: "Cache TTLs",

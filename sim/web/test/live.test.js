@@ -23,6 +23,7 @@ import {
 } from "./harness.js";
 
 const anyPort = "127.0.0.1:0";
+const namespaces = "/admin/v1/client/v4/accounts/local/storage/kv/namespaces";
 const dev = (t, regions, nodes = 1, ...more) =>
   start(t, "dev", "--listen", anyPort, "--regions", regions, "--nodes-per-region", nodes, ...more);
 
@@ -650,6 +651,49 @@ test("faults and the profile can be changed", async (t) => {
   await select(page, "Profile", "workers-kv");
   await sees(page, "caches each read");
 });
+
+for (const [how, flags] of [
+  ["the cluster's", ["--profile", "workers-kv"]],
+  ["a namespace's", []],
+]) {
+  test(`the map agrees with a read at each node under ${how} profile`, async (t) => {
+    const cluster = await dev(t, 3, 1, ...flags);
+    const page = await open(t, cluster.page);
+    const regions = ["us-east", "eu-west", "ap-northeast"];
+    const chip = (region, name) => button(page, `Read at ${region}-1: ${name}`);
+    const hides = "old (hides a newer write: new)";
+
+    await write(page, "us-east", "old");
+    for (const region of regions) await chip(region, "old").waitFor();
+    if (flags.length === 0) await hearsay("kv", "namespace", "profile", "notes", "--set", "workers-kv", "--api", cluster.page);
+    const { result } = await (await fetch(`${cluster.page}/nodes/us-east-1${namespaces}`)).json();
+    const url = (region) => `${cluster.page}/nodes/${region}-1${namespaces}/${result[0].id}/values/hello`;
+    const profileAt = async (region) => (await (await fetch(`${cluster.page}/nodes/${region}-1/admin/v1/why?namespace=notes&key=hello`)).json()).profile;
+    for (const region of regions) while ((await profileAt(region)) !== "workers-kv") await pause(50, undefined, { signal: t.signal });
+
+    // Only eu-west caches the old value. The page has watched all nodes, which must not fill a cache.
+    assert.equal(await (await fetch(url("eu-west"))).text(), "old");
+    await pause(1000); // the profile refuses a second write of a key within a second
+    await write(page, "us-east", "new");
+    await sees(page, "It is still hidden on 1 of 3 nodes.");
+    await sees(page, /^Profile: workers-kv/);
+    await sees(onMap(page, "eu-west"), /stale \+ profile/);
+    await look(page, "live-hiding");
+    for (const [region, name] of [["us-east", "new"], ["eu-west", hides], ["ap-northeast", "new"]]) {
+      await chip(region, name).waitFor();
+      assert.equal(await (await fetch(url(region))).text(), name.slice(0, 3));
+    }
+
+    if (flags.length === 0) {
+      await hearsay("kv", "namespace", "profile", "notes", "--set", "fast", "--api", cluster.page);
+    } else {
+      await chip("eu-west", hides).waitFor({ state: "detached", timeout: 70_000 }); // the cache lasts a minute
+    }
+    await chip("eu-west", "new").waitFor();
+    assert.equal(await (await fetch(url("eu-west"))).text(), "new");
+    assert.equal(await page.locator(".hiding").count(), 0);
+  });
+}
 
 test("the web UI outlives nodes and the cluster", async (t) => {
   const cluster = await dev(t, 3);

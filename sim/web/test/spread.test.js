@@ -39,6 +39,27 @@ test("a write waits at a partition, and the keyboard moves it on", async (t) => 
   await sees(card, /It took 7\d[.\d]* ms/); // half of the round trip of 149 ms
 });
 
+test("under a profile, the map says when readers see the write", async (t) => {
+  const card = await openCard(t, [
+    threeRegions,
+    "vary: {profile: [fast, adversarial], readers: [0, 21]}",
+    'store: {profile: "${profile}", bound: 4s}',
+    "workload:",
+    "  - {weights: {us-east: 1}, arrival: 1/s, keys: 20, mix: {put: 100%}}",
+    '  - {sessions: "${readers}", arrival: 500/s, keys: 20, mix: {get: 100%}}',
+  ]);
+  await look(card.page(), "spread-profile");
+  await field(card, "Time").press("End");
+  const figure = (n) => card.locator("figure").nth(n);
+  await sees(figure(1), /is on 7 of 7 nodes. It took 7\d[.\d]* ms/);
+  await sees(figure(2), /It took 7\d[.\d]* ms. No other node read it, so this is only its arrival/);
+  await sees(figure(3), /Readers on 7 of 7 nodes see the write from us-east. It took [1-4][.\d]* s/);
+});
+
+test("the card says if it is faster than the strategy", async (t) => {
+  await sees(await openCard(t, [threeRegions, "store: {strategy: push-pull interval=5s}"]), /faster than the strategy alone/);
+});
+
 test("the replay runs to its end on a dark phone", async (t) => {
   const options = { ...phone, colorScheme: "dark", reducedMotion: "no-preference" };
   const card = await openCard(t, [threeRegions, fromAmerica, isolation], options);

@@ -17,7 +17,7 @@ const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[]
     about: has("cluster") ? "in each region" : "that this node knows of",
     y: { from: 0, to: 4, format: (writes) => count(Math.abs(writes)) }, // the first tick is −0
   },
-  { figure: "staleness", title: "Staleness", about: "at most, as reads report", y: { from: 0, to: 1, format: time } },
+  { figure: "staleness", title: "Staleness", about: "at most, without a profile", y: { from: 0, to: 1, format: time } },
 ];
 
 /** Labels a time on the x axis, which is in seconds and negative in the past. */

@@ -16,7 +16,7 @@ import { observe, some } from "./history";
 import { LiveMap } from "./LiveMap";
 import { Nodes } from "./Nodes";
 import { read, Read, type Reading } from "./Read";
-import { fetchReplicas, Replicas } from "./Replicas";
+import { fetchReplicas, profileOf, Replicas } from "./Replicas";
 import { Sheet } from "./Sheet";
 import { choose, enterRun, follow, isBusy, noSubject, release, type Choice, type Subject } from "./subject";
 import { firstKey, Spread, WriteForm } from "./Write";
@@ -28,9 +28,9 @@ const conflictPoll = 5000; // ms
 
 const profiles: Record<string, string> = {
   fast: "A node shows a write as soon as it arrives.",
-  "workers-kv": "A node caches each read for 60 s, so a read may return an older value than the map shows.",
+  "workers-kv": "A node caches each read for 60 s, so it may hide a write that it has. The map marks such a node.",
   adversarial:
-    "Other regions hide a write for up to the propagation bound, so a read may return an older value than the map shows.",
+    "Other regions hide a write for up to the propagation bound. The map marks such a node.",
 };
 
 /** Returns the line at the top. The summary describes only the effects of faults, and a delay may have none that it sees. */
@@ -134,7 +134,7 @@ export function Live() {
         <Sheet name="Keys">
           <Data cluster={cluster} changes={changes} change={change} watch={watch("opened")} />
         </Sheet>
-        {has("cluster") && <Profile cluster={cluster} change={change} />}
+        {has("cluster") && <Profile cluster={cluster} ofKey={profileOf(replicas)} change={change} />}
       </div>
       <p id="status" class="unseen" role="status">
         {experiment && !dismissed && describeExperiment(experiment)}
@@ -181,16 +181,23 @@ export function Live() {
   );
 }
 
-function Profile({ cluster, change }: { cluster: Cluster; change: Change }) {
+/** Sets the profile of the cluster. `ofKey` is that of the watched key, whose namespace may have its own. */
+function Profile({ cluster, ofKey, change }: { cluster: Cluster; ofKey?: string; change: Change }) {
   const { nodes, profile = "" } = cluster;
+  const differs = profile && ofKey && ofKey !== profile;
   const set = (profile: string) =>
     change(() => send("PUT", `${nodes.find(isReady)?.admin ?? ""}${kv}/profile`, { profile }));
   return (
-    <Sheet name={`Profile: ${profile}`}>
+    <Sheet name={differs ? `Profile: ${ofKey} for this key` : `Profile: ${profile}`}>
       <div class="row">
         <Select label="Profile" options={Object.keys(profiles)} value={profile} set={set} />
       </div>
       <p role="status">{profiles[profile]}</p>
+      {differs && (
+        <p>
+          The namespace of this key has the profile {ofKey} instead. Change that with <code>hearsay kv namespace profile</code>.
+        </p>
+      )}
     </Sheet>
   );
 }

@@ -10,7 +10,7 @@ import type { Change, Key } from "./api";
 import { faultsAt, isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, type Node } from "./cluster";
 import { colourOf, distinguish } from "./colours";
 import { nodeAction, regionAction } from "./Faults";
-import { describeEntry, Held, valuesOf, type ReplicasByNode } from "./Replicas";
+import { describeEntry, entriesOf, Held, profileOf, shownBy, valuesOf, type ReplicasByNode } from "./Replicas";
 
 const slowMotion = 15; // a replay takes this many times as long as the delay of its link
 const shortestReplay = 400; // ms
@@ -103,7 +103,8 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
     const before = responds(node) ? flying.find((a) => a.to === node.region)?.before : undefined;
     return (before ?? replicas).get(node.name);
   }
-  distinguish(cluster.nodes.flatMap((n) => shownAt(n)?.holds?.write ?? []));
+  distinguish(cluster.nodes.flatMap((n) => entriesOf(shownAt(n))).map((entry) => entry.write));
+  const hasProfile = (profileOf(replicas) ?? cluster.profile ?? "fast") !== "fast";
 
   function heading(region: string) {
     const action = regionAction(cluster, region);
@@ -117,16 +118,17 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   }
   function chip(node: Node) {
     const replica = shownAt(node);
-    const text = replica ? describeEntry(replica.holds) : (shortNames[node.condition] ?? node.condition);
-    const value = replica ? <Held entry={replica.holds} others={valuesOf(replicas)} /> : <Value text={text} />;
+    const text = replica ? describeEntry(shownBy(replica)) : (shortNames[node.condition] ?? node.condition);
+    const value = replica ? <Held entry={shownBy(replica)} others={valuesOf(replicas)} /> : <Value text={text} />;
     // A fault of the whole region marks only its card.
     const isShared = (fault: string) => nodesOf(cluster, node.region).every((n) => faultsAt(cluster, n).includes(fault));
     const own = faultsAt(cluster, node).filter((fault) => !isShared(fault));
     const troubles = isFailing(node) ? [node.condition, ...own] : own;
     const look = troubles.length > 0 ? "failing" : "";
-    const name = `Read at ${node.name}: ${text}${look && ` (${troubles.join(", ")})`}`;
+    const remarks = replica?.hidden ? [`hides a newer write: ${describeEntry(replica.holds)}`, ...troubles] : troubles;
+    const name = `Read at ${node.name}: ${text}${remarks.length > 0 ? ` (${remarks.join(", ")})` : ""}`;
     return replica ? (
-      <button class={look} aria-label={name} title={name} onClick={() => read(node)}>
+      <button class={replica.hidden ? `${look} hiding` : look} aria-label={name} title={name} onClick={() => read(node)}>
         {value}
       </button>
     ) : (
@@ -153,7 +155,8 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
     const cutOff = cluster.summary.cut_off[region];
     const faults = [...new Set(nodes.flatMap((n) => faultsAt(cluster, n)))];
     const running = nodes.filter((n) => responds(n) || n.condition === "connected");
-    const freshness = running.length > 0 ? staleness(...running.map((n) => n.staleness_seconds)) : "no response";
+    const ofReplicas = staleness(...running.map((n) => n.staleness_seconds));
+    const freshness = running.length === 0 ? "no response" : `${ofReplicas}${hasProfile ? " + profile" : ""}`;
     return (
       <>
         {!hasRows(region) ? (
@@ -186,8 +189,11 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
               : `Each box is a region with its nodes, as ${cluster.nodes[0].name} sees them. It cannot see the values of other nodes.`}
           </p>
           <div class="layers">
-            <p class={isSilent || !has("cluster") || reducedMotion() ? "idle" : ""}>
+            <p class={isSilent || hasProfile || !has("cluster") || reducedMotion() ? "idle" : ""}>
               The map replays each write in slow motion, so a read can be ahead of it.
+            </p>
+            <p class={hasProfile && !isSilent ? "" : "idle"}>
+              A striped value hides a newer one. The profile adds to the staleness.
             </p>
             <p class={isSilent ? "" : "idle"}>
               Staleness grows everywhere, because a silent region may have new writes

@@ -19,9 +19,21 @@ export async function fetchReplicas(cluster: Cluster, key?: Key): Promise<Replic
   const ask = async (n: Node) => [n.name, await fetchReplica(n, key)] as const;
   const responses = await Promise.allSettled(cluster.nodes.filter(responds).map(ask));
   const replicas = new Map(responses.filter((a) => a.status === "fulfilled").map((a) => a.value));
-  distinguish([...replicas.values()].flatMap((r) => r.holds?.write ?? []));
+  distinguish([...replicas.values()].flatMap(entriesOf).map((entry) => entry.write));
   return replicas;
 }
+
+/** Returns the entry that a read without a bookmark gets at a node. */
+export const shownBy = ({ holds, hidden, shows }: Provenance) => (hidden ? (shows ?? null) : holds);
+
+/** Returns the profile of the key's namespace, or undefined if no node knows that namespace. */
+export function profileOf(replicas: ReplicasByNode): string | undefined {
+  const informed = [...replicas.values()].find((r) => r.namespace);
+  return informed && (informed.profile ?? "fast");
+}
+
+/** Returns the entries that a node stores or shows. */
+export const entriesOf = (replica?: Provenance) => [replica?.holds ?? [], replica?.shows ?? []].flat();
 
 export const describeEntry = (entry: Entry | null) =>
   entry?.state === "live" ? excerpt(entry) : (entry?.state ?? "nothing");
@@ -50,7 +62,7 @@ export function Held({ entry, others = [] }: { entry: Entry | null; others?: str
   return <Value text={part === entry.begins ? excerpt(entry) : brief(part)} colour={colourOf(entry.write)} />;
 }
 
-export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap((r) => r.holds?.begins ?? []);
+export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap(entriesOf).map((entry) => entry.begins);
 
 function origin(cluster: Cluster, entry: Entry): string {
   const { write, from } = entry;

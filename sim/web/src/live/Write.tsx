@@ -108,6 +108,8 @@ export function Spread({ cluster, replicas, spoken }: SpreadProps) {
     if (someDown) return `It is on ${informed.length} of ${plural(up.length, "running node")}.`;
     const all = plural(members.length, "node");
     if (informed.length < members.length) return `It has reached ${informed.length} of ${all}.`;
+    const hiding = informed.filter((n) => replicas.get(n.name)!.hidden).length;
+    if (hiding > 0) return `It is still hidden on ${hiding} of ${all}.`;
     const ms = lastArrival(informed);
     return `It reached every node${ms === undefined ? "" : ` in ${duration(ms)}`}.`;
   }

@@ -111,6 +111,11 @@ export interface Entry extends Excerpt {
 export interface Provenance {
   namespace: string;
   holds: Entry | null;
+  /** The namespace's profile, unless that is fast. */
+  profile?: string;
+  /** Whether the profile hides `holds` from a read, which gets `shows` or nothing instead. */
+  hidden?: boolean;
+  shows?: Entry;
 }
 export type Update = Write & Excerpt & { deleted: boolean };
 export interface Conflict {

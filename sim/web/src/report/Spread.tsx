@@ -39,14 +39,17 @@ function Figure({ run, replay, after, differs }: { run: Run; replay: Replay; aft
   const count = (state: State) => states.filter((s) => s === state).length;
   const active = describeFaults("Active", faultsAt(replay, after));
   const which = differs ? nameOf(replay) : `from ${originOf(replay)}`;
+  const nodes = `${count("has")} of ${count("has") + count("lacks")} nodes`;
+  const isAboutReaders = replay.spread.profile && !replay.write.unread;
   return (
     <figure>
       {run.variant && <h3>{variantName(run)}</h3>}
       <SpreadMap replay={replay} states={states} />
       <figcaption>
         <span>
-          {`The write ${which} is on ${count("has")} of ${count("has") + count("lacks")} nodes. `}
+          {isAboutReaders ? `Readers on ${nodes} see the write ${which}. ` : `The write ${which} is on ${nodes}. `}
           {progress(replay, states, after)}
+          {replay.write.unread && " No other node read it, so this is only its arrival."}
         </span>{" "}
         <span class={active ? "bad" : "good"}>{active || describeFaults("Ended", healedBy(replay, after))}</span>
       </figcaption>
@@ -54,11 +57,11 @@ function Figure({ run, replay, after, differs }: { run: Run; replay: Replay; aft
   );
 }
 
-function Legend({ hasAbsent }: { hasAbsent: boolean }) {
+function Legend({ hasAbsent, hasProfile }: { hasAbsent: boolean; hasProfile: boolean }) {
   const entries = [
     ["writer", "ring: the writer’s region"],
-    ["has", "has the write"],
-    ["lacks", "lacks it"],
+    ["has", hasProfile ? "no read misses the write any more" : "has the write"],
+    ["lacks", hasProfile ? "lacks or hides it" : "lacks it"],
     ...(hasAbsent ? [["absent", "joins later or has left"]] : []),
   ];
   return (
@@ -102,6 +105,9 @@ export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; 
   const about = [
     "A dot is a node, and the slider shortens long waits. One write is only an example",
     choices.length > 1 ? `: this begins with the slowest of ${choices.length} writes from seed ${runs[0].seed}.` : ".",
+    runs.some((run) => run.spread!.overtakes_pushes)
+      ? " The maps include the writer’s own pushes and the repair, so they are faster than the strategy alone, which push_time measures."
+      : "",
     runs.length < variants.length ? ` Only ${runs.length} of the ${variants.length} variants have a map; see --variant.` : "",
     failure && failure.seed !== runs[0].seed ? ` To watch the run that did not pass, repeat it with --seed ${failure.seed}.` : "",
   ];
@@ -132,7 +138,7 @@ export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; 
           />
         </label>
       </div>
-      <Legend hasAbsent={replays.some((r) => r.write.absent)} />
+      <Legend hasAbsent={replays.some((r) => r.write.absent)} hasProfile={replays.some((r) => r.spread.profile)} />
       <div class="maps" aria-live={playing || runs.length > 1 ? "off" : "polite"}>
         {runs.map((run, i) => (
           <Figure run={run} replay={replays[i]} after={times[step]} differs={differs} />

@@ -99,6 +99,8 @@ export interface Spread {
   faults: { name: string; from: number; to: number }[];
   end: number;
   writes: SpreadWrite[];
+  profile?: string;
+  overtakes_pushes?: boolean;
 }
 
 export interface Location {
@@ -110,6 +112,7 @@ export interface Location {
 }
 
 export interface SpreadWrite {
+  unread?: boolean;
   at: number;
   node: number;
   arrived: (number | null)[];
