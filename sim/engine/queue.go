@@ -16,6 +16,7 @@ type event struct {
 	// order is the order of insertion, which breaks any remaining tie.
 	order   uint64
 	kind    sim.Kind
+	phase   sim.Phase // of a request or a response for a quorum
 	machine int
 	other   int      // the peer, the sender, or the session
 	disks   diskPair // for a message: the disks that its sender and receiver had when it was sent

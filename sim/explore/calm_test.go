@@ -28,11 +28,13 @@ func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
 			drawn["preload"] = drawn["preload"] || w.Preload
 			drawn["failover"] = drawn["failover"] || w.Failover > 0
 			drawn[string(w.Routing)] = true
+			drawn["quorums"] = drawn["quorums"] || (w.Quorum.Read > 1 && !w.Quorum.WriteBack)
+			drawn["abd"] = drawn["abd"] || (w.Quorum.WriteBack && w.Quorum.ReadFirst)
 		}
 	}
 	for _, want := range []string{
 		"net.loss", "net.reset", "net.bandwidth", "degraded link", "third region", "cluster.lose_majority",
-		"counter", "preload", "failover", "primary", "primary-writes",
+		"counter", "preload", "failover", "primary", "primary-writes", "quorums", "abd",
 	} {
 		if !drawn[want] {
 			t.Errorf("no seed draws %s", want)

@@ -278,6 +278,50 @@ workload:
 		predict("availability, after: 300s, within: 99s", "ρ / (ρ + λ)", 20.0/24, 0.03),
 	},
 }, {
+	name: "The latency of quorums",
+	scenario: `scenario: v1
+name: validity
+time: {formed: true, warmup: 3s, run: 20s}
+topology: {regions: [a, b, c, d, e]}
+network: {matrix_rtt_ms: {a-b: 70, a-c: 90, a-d: 150, a-e: 120, b-c: 140, b-d: 220, b-e: 180, c-d: 100, c-e: 170, d-e: 260}}
+workload:
+  - {name: two, sessions: 300, weights: {a: 1}, read: 2, write: 2}
+  - {name: three, sessions: 300, weights: {a: 1}, read: quorum, write: quorum}
+  - {name: five, sessions: 300, weights: {a: 1}, read: 5, write: 5}
+  - {name: abd, sessions: 300, weights: {a: 1}, read: quorum, write: quorum, write_back: true, read_first: true}`,
+	predictions: []prediction{
+		predict("latency, kind: get, quantile: 50%, workload: two", "r₂", 0.07, 0.0001),
+		predict("latency, kind: get, quantile: 50%, workload: three", "r₃", 0.09, 0.0001),
+		predict("latency, kind: get, quantile: 50%, workload: five", "r₅", 0.15, 0.0001),
+		predict("latency, kind: put, quantile: 50%, workload: two", "r₂ + s", 0.07+syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: three", "r₃ + s", 0.09+syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: five", "r₅ + s", 0.15+syncTime, 0.02),
+		predict("latency, kind: get, quantile: 50%, workload: abd", "r₃", 0.09, 0.0001),
+		predict("latency, kind: put, quantile: 50%, workload: abd", "2r₃ + s", 0.18+syncTime, 0.02),
+	},
+}, {
+	name: "Quorums that need not overlap",
+	scenario: `scenario: v1
+name: validity
+time: {formed: true, warmup: 20s, run: 120s}
+topology: {regions: [{id: a, at: [9, 9]}, {id: b, at: [9, 9]}, {id: c, at: [9, 9]}, {id: d, at: [9, 9]}, {id: e, at: [9, 9]}]}
+network: {geo: {floor: 1ms}, jitter: {median: 20%, sigma: 0.5}}
+store: {propagation: batched}
+workload:
+  - {sessions: 500, arrival: 10/s, keys: 1, mix: {put: 100%}, write: 1}
+  - {name: r1, sessions: 500, arrival: 40/s, keys: 1, mix: {get: 100%}, read: 1}
+  - {name: r2, sessions: 500, arrival: 40/s, keys: 1, mix: {get: 100%}, read: 2}
+  - {name: r3, sessions: 500, arrival: 40/s, keys: 1, mix: {get: 100%}, read: 3}
+  - {name: r4, sessions: 500, arrival: 40/s, keys: 1, mix: {get: 100%}, read: 4}
+  - {name: r5, sessions: 500, arrival: 40/s, keys: 1, mix: {get: 100%}, read: 5}`,
+	predictions: []prediction{
+		predict("stale_reads, workload: r1", "C(4, 1) / C(5, 1)", 0.8, 0.05),
+		predict("stale_reads, workload: r2", "C(4, 2) / C(5, 2)", 0.6, 0.05),
+		predict("stale_reads, workload: r3", "C(4, 3) / C(5, 3)", 0.4, 0.06),
+		predict("stale_reads, workload: r4", "C(4, 4) / C(5, 4)", 0.2, 0.1),
+		predict("stale_reads, workload: r5", "0", 0, 0),
+	},
+}, {
 	name: "A lost region", faulty: true,
 	scenario: `scenario: v1
 name: validity

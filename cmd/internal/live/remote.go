@@ -40,6 +40,7 @@ func (r *run) callRemote(ctx context.Context, p path, kind consistency.Kind, req
 
 	if r.travel(ctx, p, deadline) {
 		req.Timeout = deadline - r.now()
+		req.WayBack = r.usualDelay(p.reversed())
 		op, bookmark := r.client.do(ctx, kind, req)
 		if r.travel(ctx, p.reversed(), deadline) {
 			op.Invoked = sent
@@ -57,13 +58,24 @@ func (r *run) callRemote(ctx context.Context, p path, kind consistency.Kind, req
 	return unanswered, req.Bookmark
 }
 
+// usualDelay returns how long p takes without faults.
+func (r *run) usualDelay(p path) time.Duration {
+	if p.from == p.to {
+		return 0
+	}
+	home := r.cfg.Topology.Home
+	return r.cfg.Network.MedianDelay(home[p.from], home[p.to])
+}
+
 // travel waits while a request or a response goes along p, and reports whether it has arrived
 // before the deadline. Of the faults, it obeys partitions and delays, at the times for which they
 // were planned.
 func (r *run) travel(ctx context.Context, p path, deadline time.Duration) bool {
+	if p.from == p.to {
+		return true
+	}
 	now := r.now()
-	home := r.cfg.Topology.Home
-	arrival := now + r.cfg.Network.MedianDelay(home[p.from], home[p.to])
+	arrival := now + r.usualDelay(p)
 	for _, f := range r.cfg.Faults {
 		active := f.At <= now && now < min(f.At+f.For, r.cfg.For)
 		if p.bypassesFaults || !active || !f.AffectsLink(p.from, p.to) {

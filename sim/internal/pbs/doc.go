@@ -9,5 +9,8 @@
 // TestPropagationMatchesLinkDelays simulates a whole cluster. The fraction of fresh reads in other
 // regions is within 0.6 percentage points of what the delays of links and disks alone predict.
 //
+// TestQuorumClientMatchesTheModel gives the same requests to clients that wait for quorums and to
+// the paper's model of a Dynamo-style store, and compares their stale reads.
+//
 // docs/validity.md has the other comparisons, including those with real nodes.
 package pbs

@@ -20,6 +20,8 @@ type quorum struct {
 	W, A, R, S            sim.Path
 	// SiteDelay is the extra delay between sites, if each replica is at its own site.
 	SiteDelay time.Duration
+	// Sites, if not nil, has a region for each replica, and replaces all delays.
+	Sites *sim.Network
 }
 
 // spacing separates the operations of consecutive writes.
@@ -36,12 +38,12 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 	for i := range uint64(writes) {
 		asked := time.Duration(i) * spacing
 		written := store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 1)}, Origin: origin}
-		arrived, acked := q.write(seed, i)
+		arrived, acked := q.write(seed, i, q.coordinator(seed, "writer", i))
 		op := consistency.Op{Session: consistency.NoSession, Node: node, Key: key, Kind: consistency.Put, Hash: i, Version: written}
 		op.Invoked, op.Returned = asked, asked+acked
 		h.Add(op)
 
-		saw, answered := q.read(seed, i, arrived, acked+after)
+		saw, answered := q.read(seed, i, q.coordinator(seed, "reader", i), arrived, acked+after)
 		op.Kind = consistency.Get
 		if !saw {
 			op.Version = previous
@@ -54,9 +56,14 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 	return h
 }
 
-// write returns the arrival of write i at each replica, and the time of its acknowledgement.
-func (q quorum) write(seed, i uint64) (arrived []time.Duration, acked time.Duration) {
-	home := int(sim.Rand(seed, "writer", i) % uint64(q.Replicas))
+// coordinator draws the replica at whose site request i begins.
+func (q quorum) coordinator(seed uint64, role string, i uint64) int {
+	return int(sim.Rand(seed, role, i) % uint64(q.Replicas))
+}
+
+// write returns the arrival of write i at each replica, and the time of its acknowledgement. home
+// is its coordinator.
+func (q quorum) write(seed, i uint64, home int) (arrived []time.Duration, acked time.Duration) {
 	acks := make([]time.Duration, q.Replicas)
 	arrived = make([]time.Duration, q.Replicas)
 	for r := range acks {
@@ -68,8 +75,7 @@ func (q quorum) write(seed, i uint64) (arrived []time.Duration, acked time.Durat
 }
 
 // read reports whether a read at from sees write i, and when it returns.
-func (q quorum) read(seed, i uint64, arrived []time.Duration, from time.Duration) (saw bool, answered time.Duration) {
-	home := int(sim.Rand(seed, "reader", i) % uint64(q.Replicas))
+func (q quorum) read(seed, i uint64, home int, arrived []time.Duration, from time.Duration) (saw bool, answered time.Duration) {
 	type answer struct {
 		at  time.Duration
 		saw bool
@@ -86,7 +92,12 @@ func (q quorum) read(seed, i uint64, arrived []time.Duration, from time.Duration
 }
 
 func (q quorum) pathDelay(leg *sim.Path, home, replica int, random uint64) time.Duration {
-	if home == replica {
+	switch {
+	case q.Sites != nil && home == replica:
+		return 0
+	case q.Sites != nil:
+		return q.Sites.Paths[home][replica].Delay(random)
+	case home == replica:
 		return leg.Delay(random)
 	}
 	return leg.Delay(random) + q.SiteDelay

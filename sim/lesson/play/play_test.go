@@ -1,6 +1,7 @@
 package play_test
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"reflect"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
@@ -285,6 +287,9 @@ func randomActions(l *lesson.Lesson, seed uint64) (all []play.Action) {
 			Model:  sim.Model(sim.Models()[draw("model", len(sim.Models()))]),
 			By:     play.Millis(draw("by", 2000)),
 		}
+		if a.Model.HasQuorums() && l.Settings[0].Config.Profile != profile.Fast {
+			a.Model = sim.Eventual // the other profiles exclude quorums
+		}
 		a.To = new((a.Node + 1 + draw("to", len(l.Nodes)-1)) % len(l.Nodes))
 		if draw("ends", 4) > 0 {
 			a.For = new(play.Millis(draw("for", 1500)))
@@ -303,7 +308,7 @@ func past(r *play.Recording, until play.Millis) (lines []string) {
 	}
 	for _, op := range r.Operations {
 		if op.Returned < until {
-			lines = append(lines, fmt.Sprintf("%#v", op))
+			lines = append(lines, string(sim.Must(json.Marshal(op))))
 		}
 	}
 	return lines
