@@ -19,7 +19,7 @@ import (
 )
 
 // chapters lists the directories of the course in its order.
-var chapters = []string{"anomalies", "mechanisms", "conflicts", "practice", "appendix"}
+var chapters = []string{"anomalies", "mechanisms", "conflicts", "quorums", "practice", "appendix"}
 
 // files has a directory for each chapter, whose lessons are in the order of their names.
 //

@@ -68,7 +68,7 @@ lesson:
       Four nodes have the new page, but the fifth never responds. The write is not undone: it is only never
       acknowledged. One dead node now holds up every write in the world. That is why few systems wait for all. Some
       wait for a majority, called a quorum, and make every read ask a majority too, which makes reads slower as
-      well.
+      well. “Enough replicas” shows how that works.
   elsewhere:
     - system: Cassandra
       setting: writes at consistency level ALL

@@ -173,6 +173,10 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	switch s := f.Spec.(type) {
 	case fault.NetDelay:
 		a.By = millis(s.By)
+		if s.OnlyReplication {
+			k.text = "Replication from $node to $to takes $by longer."
+			k.ends = "Replication from $node to $to is fast again."
+		}
 	case fault.ClockStep:
 		a.By = millis(s.By)
 	}

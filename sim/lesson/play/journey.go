@@ -8,7 +8,8 @@ import (
 	"hearsay/sim"
 )
 
-// A Journey is the way of a request to a primary in another place, or of its response.
+// A Journey is the way of a request to a primary in another place or to a node of a quorum, or the
+// way of its response. With a quorum, From and To are equal for the person's own node.
 type Journey struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`
@@ -18,6 +19,14 @@ type Journey struct {
 	Arrives Millis `json:"arrives"`
 	Lost    bool   `json:"lost"`
 
+	IsResponse bool `json:"isResponse"`
+	// Text says what it carries, and Write is the operation whose value a response has, if any.
+	Text  string `json:"text"`
+	Write *int   `json:"write,omitempty"`
+	// Spare is set if a quorum was complete without the node. The journey may end after its
+	// operation.
+	Spare bool `json:"spare,omitempty"`
+
 	late bool // it is lost only because it would arrive after the timeout
 }
 
@@ -25,15 +34,25 @@ type Journey struct {
 func (r *recorder) journeyBegan(s sim.Step) {
 	result := &r.results[s.ID]
 	j := Journey{From: s.Machine, To: s.Other, Sent: r.since(s.At), Lost: s.Kind == sim.JourneyLost}
-	isResponse := len(result.journeys) > 0
-	if isResponse && j.Lost && r.isFrozen(j.From) {
-		return // the simulator ends the wait for a frozen node with a refusal, but that node sends nothing
-	}
 	j.late = j.Lost && s.Delay > 0
 	if j.Lost && !j.late {
 		s.Delay = r.leastDelay(j.From, j.To)
 	}
 	j.Arrives = r.since(s.At + s.Delay)
+
+	if m, ok := s.Payload.(sim.QuorumMessage); ok {
+		j.IsResponse = m.Response != nil
+		result.quorumMessages = append(result.quorumMessages, quorumMessage{Journey: j, QuorumMessage: m})
+		return
+	}
+	j.IsResponse = len(result.journeys) > 0
+	j.Text = "request"
+	if j.IsResponse {
+		j.Text = "response"
+	}
+	if j.IsResponse && j.Lost && r.isFrozen(j.From) {
+		return // the simulator ends the wait for a frozen node with a refusal, but that node sends nothing
+	}
 	result.journeys = append(result.journeys, j)
 }
 

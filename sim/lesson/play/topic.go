@@ -62,7 +62,9 @@ type Table struct {
 // lacks the operation that it is about, which can happen after a learner's actions.
 func (r *recorder) analyze() {
 	for _, op := range r.out.Operations {
-		if r.out.Decisive.At <= op.Returned && op.Returned <= r.out.Duration {
+		// A write may wait for its quorum beyond the later reads that a lesson is about.
+		isLater := r.out.Decisive.At <= op.Returned || op.Quorum != nil
+		if isLater && 0 <= op.Returned && op.Returned <= r.out.Duration {
 			r.out.Decisive = Note{At: op.Returned, Text: op.Text}
 		}
 	}

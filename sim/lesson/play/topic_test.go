@@ -22,7 +22,7 @@ func TestTopicsOnlyObserve(t *testing.T) {
 		plain := playIn(t, &l, q)
 		l.Topic = play.Topics()[seed%uint64(len(play.Topics()))]
 		r := playIn(t, &l, q)
-		narrated[l.Topic] = narrated[l.Topic] || len(r.Notes) > 0
+		narrated[l.Topic] = narrated[l.Topic] || len(r.Notes) > len(plain.Notes)
 		for _, n := range r.Notes {
 			if n.At < 0 || n.At > r.Duration {
 				t.Errorf("%s: the note %q is at %v, outside the run", r.Commands.Native, n.Text, n.At)
@@ -30,7 +30,7 @@ func TestTopicsOnlyObserve(t *testing.T) {
 		}
 
 		// Apart from what the topic adds, the two recordings must be equal.
-		r.Notes = nil
+		r.Notes = plain.Notes
 		r.Table = nil
 		r.Costs = plain.Costs
 		r.Outcomes = plain.Outcomes

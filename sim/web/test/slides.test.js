@@ -5,9 +5,9 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
 import { collisions } from "./collisions.js";
-import { button, field, idle, linkTo, sees, settled, visit } from "./harness.js";
+import { button, field, idle, linkTo, onMap, sees, settled, visit } from "./harness.js";
 
-const sample = ["near-and-far", "the-auction", "the-like-button"];
+const sample = ["near-and-far", "the-auction", "the-like-button", "enough-replicas", "new-then-old"];
 const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")))
   .filter((l) => l.kind === "lesson")
   .filter((l) => process.env.MODES === "all" || sample.includes(l.id));
@@ -149,6 +149,24 @@ test("the map shows acknowledgements only if a writer waits for them", async (t)
     await pressUntil(page, "PageDown", "All replicas now agree.");
     assert.equal(await page.evaluate(() => window.drawn.includes("got it")), isShown, setting);
   }
+});
+
+test("the map marks the two quorums, and the diagram draws each response with its node's value", async (t) => {
+  const page = await visit(t, "#enough-replicas?setting=w3-r3");
+  await idle(page);
+  await sees(page, "gets “new”");
+  const marks = (city) => onMap(page, city).locator(".vote b").allTextContents();
+  const cities = ["Virginia", "Frankfurt", "Oregon", "Seoul", "Tokyo"];
+  assert.deepEqual(await Promise.all(cities.map(marks)), [["W"], ["W"], ["W", "R"], ["R"], ["R"]]);
+  assert.match(await onMap(page, "Oregon").ariaSnapshot(), /write quorum of Ann.*read quorum of Ken/s);
+
+  const counted = await page
+    .locator(".spacetime [role=application] g.response:not([opacity]) path")
+    .evaluateAll((paths) => [...new Set(paths.map((p) => `${p.getAttribute("d")} ${p.getAttribute("stroke")}`))]);
+  const colours = counted.map((path) => path.slice(path.lastIndexOf("z")));
+  const counts = [...new Set(colours)].map((colour) => colours.filter((c) => c === colour).length);
+  // There are three confirmations, two old values and a new one.
+  assert.deepEqual(counts.sort(), [1, 2, 3]);
 });
 
 test("the slide of a fix defines only the terms that the fix introduces", async (t) => {

@@ -14,19 +14,19 @@ const sources = {
     published: "University of Cambridge, 2021",
     note: "These free lecture notes cover quorums and consensus, and also system models and reliable and causal broadcast.",
   },
-  quorums: {
-    authors: "Attiya, Bar-Noy and Dolev",
-    title: "Sharing Memory Robustly in Message-Passing Systems",
-    url: "https://doi.org/10.1145/200836.200869",
-    published: "Journal of the ACM, 1995",
-    note: "It builds linearizable reads and writes from quorums.",
+  cassandra: {
+    authors: "The Apache Cassandra project",
+    title: "Dynamo",
+    url: "https://cassandra.apache.org/doc/latest/cassandra/architecture/dynamo.html",
+    published: "in Cassandra’s documentation",
+    note: "It describes both, beside the quorums of a widely used database.",
   },
   dynamo: {
     authors: "DeCandia and others",
     title: "Dynamo: Amazon’s Highly Available Key-value Store",
     url: "https://doi.org/10.1145/1294261.1294281",
     published: "SOSP, 2007",
-    note: "It uses both, together with quorums and consistent hashing.",
+    note: "Its section 4.6 describes them.",
   },
   hashing: {
     authors: "Karger and others",
@@ -59,21 +59,17 @@ export function Beyond({ outline, heading, next }: PageProps) {
         </p>
       </div>
       <div class="beyond">
-        <Topic title="Quorums" source={sources.quorums}>
+        <Topic title="Sloppy quorums" source={sources.dynamo}>
           <p>
-            Of N replicas, a write waits for W, and a read asks R and takes the newest value. If
-            R&nbsp;+&nbsp;W&nbsp;&gt;&nbsp;N, every read meets a replica that has the latest acknowledged write. With
-            N&nbsp;=&nbsp;5 and R&nbsp;=&nbsp;W&nbsp;=&nbsp;3, any two nodes may be down.
+            In {lesson("enough-replicas")}, somebody who reaches too few of the N replicas has to give up. A sloppy
+            quorum lets other nodes stand in for the unreachable ones, so that more writes succeed during a partition.
           </p>
           <p>
-            {lesson("near-and-far")} showed two extremes, both with R&nbsp;=&nbsp;1: first W&nbsp;=&nbsp;1, and then
-            W&nbsp;=&nbsp;N. Overlap alone does not give linearizability, as{" "}
-            <a href="#break-it-2">level 2 of the game</a> shows. A reader must also write the value back to a quorum
-            before returning it, and a writer must first ask a quorum for the highest timestamp. That makes each key
-            linearizable, but not a sum of several keys.
+            A read may then ask none of the nodes that took the write, so R&nbsp;+&nbsp;W&nbsp;&gt;&nbsp;N no longer
+            prevents stale reads. hearsay has no such stand-ins, because every node is already a replica of every key.
           </p>
         </Topic>
-        <Topic title="Read repair and hinted handoff" source={sources.dynamo}>
+        <Topic title="Read repair and hinted handoff" source={sources.cassandra}>
           <p>
             In read repair, a read that gets different values from several replicas sends the newest to those that are
             behind. In hinted handoff, another node keeps the writes for an unreachable replica, and delivers them when
@@ -81,8 +77,8 @@ export function Beyond({ outline, heading, next }: PageProps) {
           </p>
           <p>
             Both repair a missed write, as anti-entropy did in {lesson("the-lost-message")}. Neither replaces it,
-            because some keys are never read, and a hint can be lost. In hearsay a read asks only one replica, so it has
-            nothing to compare.
+            because some keys are never read, and a hint can be lost. The write-back of {lesson("new-then-old")} is like a read
+            repair that the reader waits for.
           </p>
         </Topic>
         <Topic title="Partitioning of data (sharding)" source={sources.hashing}>

@@ -56,7 +56,7 @@ export const glossaryPage: Stop = { id: "glossary", title: "Glossary", concept: 
 export const beyondPage: Stop = {
   id: "beyond",
   title: "What this course leaves out",
-  concept: "Quorums, read repair, sharding and consensus",
+  concept: "Read repair, sharding and consensus",
 };
 
 export function outlineOf(lessons: Lesson[]): Outline {
@@ -83,6 +83,11 @@ export function outlineOf(lessons: Lesson[]): Outline {
       title: "Conflicts",
       about: "How to tell that two writes are concurrent, and how to merge them without losing either.",
       stops: of("conflicts"),
+    },
+    {
+      title: "Quorums",
+      about: "How an app that waits for enough nodes avoids stale reads, and what more it needs for linearizability.",
+      stops: of("quorums"),
     },
     {
       title: "Practice",

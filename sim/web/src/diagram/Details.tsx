@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Action, Message, Operation } from "../engine";
+import type { Action, Lesson, Message, Operation } from "../engine";
 import { duration, plural } from "../format";
 import type { Recorded } from "../learn/run";
 import { maxDetailed } from "../learn/scene";
@@ -37,9 +37,7 @@ export function Details({ run, item, panel, close, previous, next }: Props) {
     >
       <div class="spread">
         <h2>
-          {isCall(item)
-            ? `Request from ${lesson.people[item.operation.person]} to ${lesson.nodes[item.operation.node].name}`
-            : item.title}
+          {isCall(item) ? titleOf(lesson, item.operation) : item.title}
         </h2>
         <button class="small" aria-label="Previous message" aria-disabled={!previous} onClick={previous}>
           ‹
@@ -56,6 +54,9 @@ export function Details({ run, item, panel, close, previous, next }: Props) {
   );
 }
 
+const titleOf = ({ people, nodes }: Lesson, { person, node, quorum }: Operation) =>
+  `Request from ${people[person]} to ${quorum ? "a quorum" : nodes[node].name}`;
+
 const hasHappened = ({ watched, time }: Recorded, at: number) => watched || at <= time;
 
 function Exchange({ run, operation: o }: { run: Recorded; operation: Operation }) {
@@ -65,7 +66,7 @@ function Exchange({ run, operation: o }: { run: Recorded; operation: Operation }
       <p class="note">
         Sent at {duration(o.invoked)},{" "}
         {ended
-          ? `${o.outcome === "unknown" ? "given up" : "answered"} after ${duration(o.returned - o.invoked)}`
+          ? `${o.outcome === "unknown" || o.quorum?.gaveUp ? "given up" : "answered"} after ${duration(o.returned - o.invoked)}`
           : "not answered yet"}
         .
       </p>
@@ -77,7 +78,7 @@ function Exchange({ run, operation: o }: { run: Recorded; operation: Operation }
       ) : (
         <p>{o.begins}</p>
       )}
-      <p class="note">People are right next to the node that they use, so a request takes no time to get there.</p>
+      <p class="note">People are right next to their own node, so a request takes no time to get there.</p>
     </>
   );
 }

@@ -19,6 +19,8 @@ const writes: Legend = {
   news: "ack (“got it”)",
 };
 const protocol: Legend = { ...writes, news: "news", routine: "routine" };
+const { news: _, ...withoutAcks } = writes;
+const quorums: Legend = { ...withoutAcks, spare: "not needed for the quorum" };
 const spreading: Legend = { write: "push", duplicate: "duplicate", fetched: "fetch", bar: "value", band: "fault" };
 
 const isSame = (a: Message, b: Message) => a.sent === b.sent && a.from === b.from && a.to === b.to && a.kind === b.kind;
@@ -66,7 +68,8 @@ export function useDiagram(run: Recorded, colours: string[], keys: string[]) {
     const item = items[items.indexOf(selected!) + step];
     return isShown(item) ? () => select(item) : undefined;
   }
-  const usual = run.protocol ? protocol : writes;
+  const hasQuorums = recording.operations.some((o) => o.quorum);
+  const usual = { ...(hasQuorums ? quorums : writes), ...(run.protocol && protocol) };
   const legend = recording.spread ? { ...(run.protocol && protocol), ...spreading } : usual;
   const cutShort = detail === "protocol" && recording.protocolEnds;
   return {

@@ -166,7 +166,7 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
   const [key, setKey] = useState(lesson.keys[0]);
   const [value, setValue] = useState("hello");
   const [bookmark, setBookmark] = useState(false);
-  const offersBookmark = settingOf({ lesson, request }).model !== "primary";
+  const offersBookmark = !["primary", "quorum", "quorum-write-back", "abd"].includes(settingOf({ lesson, request }).model);
   const ask = (kind: Ask["do"]) =>
     add({
       do: kind,

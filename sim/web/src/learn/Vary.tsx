@@ -39,7 +39,10 @@ export function Slider({
 }
 
 /** A topic measures several things. Without one, only the lesson's cost is of interest. */
-const costsOf = (lesson: Lesson, { costs }: Recording) => costs.filter((p) => lesson.topic || p.id === lesson.cost?.id);
+function costsOf(lesson: Lesson, { costs, operations }: Recording): Cost[] {
+  const traded = operations.some((o) => o.quorum) ? ["write", "read"] : []; // quorums trade one for the other
+  return costs.filter((p) => lesson.topic || p.id === lesson.cost?.id || traded.includes(p.id));
+}
 
 /** Returns the costs of the settings that have run so far, by the id of the setting. */
 export function useTried({ lesson, request, recording }: Run): Map<string, Cost[]> {

@@ -1,6 +1,6 @@
 // Helpers that query a recording.
 
-import type { Fault, Journey, Lesson, Message, Operation, Recording } from "../engine";
+import type { Fault, Lesson, Message, Operation, Passage, Recording } from "../engine";
 import { colour, grey } from "../map/colours";
 
 /** A run with more nodes than this is drawn without labels. */
@@ -24,7 +24,7 @@ export function coloursOf({ operations }: Recording): string[] {
 export const faultsAt = ({ faults, duration }: Recording, time: number) =>
   faults.filter((f) => f.at <= time && (time < f.at + f.for || f.at + f.for >= duration));
 
-export const inFlight = (j: Journey, time: number) => j.sent <= time && time < j.arrives;
+export const inFlight = (j: Passage, time: number) => j.sent <= time && time < j.arrives;
 
 /** Reports whether an operation went wrong: it was stale, revealed a lost write, or did not succeed. */
 export const isOdd = (o: Operation) => o.stale || o.lost || o.outcome !== "ok";
