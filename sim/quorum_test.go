@@ -23,6 +23,18 @@ func refuses(machine uint32, why error) sim.Response {
 	return sim.Response{Op: consistency.Op{Node: machine, Outcome: consistency.Fail, Refusal: sim.Refusal(why)}}
 }
 
+// Otherwise the checks would take the read for one that has missed the deletion.
+func TestQuorumKnowsOfACollectedTombstoneFromAnyResponse(t *testing.T) {
+	collected := has(1, 0)
+	collected.CollectedThrough = clock.Timestamp{Wall: 9}
+	call := sim.Quorum{Read: 2}.Begin(consistency.Get, 3)
+	call.Receive(has(0, 0))
+	call.Receive(collected)
+	if got := call.Result(0).CollectedThrough; got != collected.CollectedThrough {
+		t.Errorf("the read has found nothing through %v, want %v", got, collected.CollectedThrough)
+	}
+}
+
 func TestQuorumCall(t *testing.T) {
 	const get, put, from = consistency.Get, consistency.Put, 2
 	plain := sim.Quorum{Read: 2, Write: 2}

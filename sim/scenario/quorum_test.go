@@ -245,6 +245,13 @@ workload: {sessions: 600, weights: {a: 1}, arrival: 20/s, mix: {put: 100%}, keys
 		{"the file measures traffic", healthy + "workload: {sessions: 500, read: 2}\nassert: {measure: bytes_per_write}", "no metric of traffic"},
 		{"writes outrun the readers", healthy + "workload: {sessions: 500, read: 1, write: 2}\nassert: {measure: stale_reads}", "outruns"},
 		{"the quorums overlap", healthy + "workload: {sessions: 500, read: 2, write: 2}\nassert: {measure: stale_reads}", ""},
+		{"majorities show no violation", healthy + "workload: {sessions: 500, read: 2, write: 2}\nassert: {always: linearizable}", "lucky"},
+		{"they have ABD's rounds", healthy + "workload: {sessions: 500, read: 2, write: 2, write_back: true, read_first: true}\n" +
+			"assert: {always: linearizable}", ""},
+		{"those of two workloads overlap", healthy + "workload: [{sessions: 500, mix: {get: 100%}, read: 2}, " +
+			"{sessions: 500, mix: {put: 100%}, write: 2}]\nassert: {measure: stale_reads}", ""},
+		{"writes wait for all", healthy + "workload: {sessions: 500, read: 1, write: all}\nassert: {measure: stale_reads}", ""},
+		{"a node is forgotten", healthy + "workload: {sessions: 500, read: 2}\nfaults: {at: 1s, do: member.forget, on: c, by: a}", "forgotten"},
 		{"reads are stale", healthy + "workload: {sessions: 500, keys: 1, read: 1, write: 1}\nassert: {measure: stale_reads}", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -259,24 +266,26 @@ workload: {sessions: 600, weights: {a: 1}, arrival: 20/s, mix: {put: 100%}, keys
 func TestSenselessQuorumIsRefused(t *testing.T) {
 	const aGet = "steps: [{at: 1s, who: Ann, do: get, key: k}]"
 	for fields, want := range map[string]string{
-		"workload: {read: 4}":                                                    `read is "4", want a number of nodes from 1 to 3, or`,
-		"workload: {write: 0}":                                                   "want a number of nodes from 1 to 3",
-		"workload: {read: qourum}":                                               "did you mean quorum",
-		"workload: {read: 2, write_back: true}":                                  "write_back needs a number of nodes for both",
-		"workload: {write: 2, write_back: false, read_first: true}":              "read_first needs a number of nodes for both",
-		"workload: {read: 2, write: all, write_back: true}":                      "use write: 3",
-		"workload: {read: 2, session: {route: primary}}":                         "give each a workload of its own",
-		"workload: {write: 2, session: {primary: a-1}}":                          "cannot be combined with workload.write: 2",
-		"workload: {write: 2, session: {failover: 1s}}":                          "remove failover",
-		"workload: {read: quorum, session: {bookmark: causal}}":                  "bookmarks of its own",
-		"workload: {read: 2, mix: {list: 50%, get: 50%}}":                        "cannot be combined with lists",
-		"workload: {read: 2, mix: {put: 100%}}":                                  "read has no effect without gets",
-		"workload: {write: 2}\nstore: {profile: workers-kv}":                     "write needs store: {profile: fast}",
-		"script: {read: 2, " + aGet + "}":                                        "no effect without model: quorum",
-		"script: {model: abd, write: local, " + aGet + "}":                       "want a number of nodes from 1 to 3",
-		"script: {model: abd, " + aGet + "}\nstore: {profile: adversarial}":      "needs store: {profile: fast}",
-		"script: {model: quorum, steps: [{at: 1s, who: Ann, do: list, key: k}]}": "give this step model: eventual",
-		"vary: {x: [a, b]}\nworkload: {when: {x: a}}":                            "no workload applies to the variant x=b",
+		"workload: {read: 4}":                                                                                 `read is "4", want a number of nodes from 1 to 3, or`,
+		"workload: {write: 0}":                                                                                "want a number of nodes from 1 to 3",
+		"workload: {write: LOCAL_QUORUM}":                                                                     "the nearest level is write: region",
+		"workload: {read: qourum}":                                                                            "did you mean quorum",
+		"workload: {read: 2, write_back: true}":                                                               "write_back needs a number of nodes for both",
+		"workload: {write: 2, write_back: false, read_first: true}":                                           "read_first needs a number of nodes for both",
+		"workload: {read: 2, write: all, write_back: true}":                                                   "use write: 3",
+		"workload: {read: 2, session: {route: primary}}":                                                      "give each a workload of its own",
+		"workload: {write: 2, session: {primary: a-1}}":                                                       "cannot be combined with workload.write: 2",
+		"workload: {write: 2, session: {failover: 1s}}":                                                       "remove failover",
+		"workload: {read: quorum, session: {bookmark: causal}}":                                               "bookmarks of its own",
+		"workload: {read: 2, mix: {list: 50%, get: 50%}}":                                                     "cannot be combined with lists",
+		"workload: {read: 2, mix: {put: 100%}}":                                                               "read has no effect without gets",
+		"workload: {write: 2}\nstore: {profile: workers-kv}":                                                  "write needs store: {profile: fast}",
+		"script: {read: 2, " + aGet + "}":                                                                     "no effect without model: quorum",
+		"script: {model: abd, write: local, " + aGet + "}":                                                    "want a number of nodes from 1 to 3",
+		"script: {model: abd, " + aGet + "}\nstore: {profile: adversarial}":                                   "needs store: {profile: fast}",
+		"script: {model: quorum, steps: [{at: 1s, who: Ann, do: list, key: k}]}":                              "give this step model: eventual",
+		"vary: {x: [a, b]}\nworkload: [{}, {name: w, when: {x: b}}]\nassert: {measure: latency, workload: w}": "give the assertion a when",
+		"vary: {x: [a, b]}\nworkload: {when: {x: a}}":                                                         "no workload applies to the variant x=b",
 	} {
 		_, err := scenario.Parse([]byte(small + fields))
 		wantError(t, err, want)

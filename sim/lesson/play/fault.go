@@ -15,6 +15,8 @@ type Fault struct {
 	Action
 	Text string `json:"text"`
 	Ends string `json:"ends,omitempty"` // empty if the fault affects a single message or never heals
+	// OnlyReplication is set for a delay that spares the requests of people.
+	OnlyReplication bool `json:"onlyReplication,omitempty"`
 }
 
 // A faultKind describes one kind of fault that a lesson can have.
@@ -170,10 +172,12 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		}
 	}
 	a := Action{Do: k.do, At: r.since(f.At), For: new(millis(f.For))}
+	var onlyReplication bool
 	switch s := f.Spec.(type) {
 	case fault.NetDelay:
 		a.By = millis(s.By)
-		if s.OnlyReplication {
+		onlyReplication = s.OnlyReplication
+		if onlyReplication {
 			k.text = "Replication from $node to $to takes $by longer."
 			k.ends = "Replication from $node to $to is fast again."
 		}
@@ -212,7 +216,7 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		}
 		for _, to := range f.To {
 			a.To = &to
-			all = append(all, Fault{Action: a, Text: fill(k.text), Ends: fill(k.ends)})
+			all = append(all, Fault{Action: a, Text: fill(k.text), Ends: fill(k.ends), OnlyReplication: onlyReplication})
 		}
 	}
 	return all

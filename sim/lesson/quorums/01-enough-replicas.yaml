@@ -2,8 +2,8 @@ scenario: v1
 name: enough-replicas
 doc: >-
   A page is on N = 5 nodes. A write counts as acknowledged once W of them have it. A read asks all five, and takes the
-  newest of the first R responses. Ann writes a new page in Virginia, whose links to Asia are slow. Ken reads in Tokyo
-  just after her write is acknowledged.
+  newest of the first R responses. Those sets of nodes are called quorums. Ann writes a new page in Virginia, whose
+  links to Asia are slow. Ken reads in Tokyo just after her write is acknowledged.
 time: {run: 3s}
 topology:
   regions:
@@ -50,16 +50,16 @@ lesson:
       variant: {r: 3}
       explanation: >-
         Only two nodes are outside Ann’s three, and Ken now waits for three. So at least one of his must be one of
-        hers, whichever respond first. Here it is Oregon, and its page wins because it has the later timestamp.
+        hers, whichever respond first. Here it is Oregon, and he takes its page because that has the later timestamp.
 
-        That is the rule R + W > N: every read quorum overlaps every write quorum, so no read misses an acknowledged
-        write.
+        That is the rule R + W > N: every read quorum overlaps every write quorum, so a read gets the acknowledged
+        write, or one with a later timestamp.
     - id: w2-r3
       label: W = 2, R = 3
       variant: {w: 2, r: 3}
       explanation: >-
-        The sets meet in Oregon again, but only by luck, because R + W is 5. If Frankfurt had responded to Ann before
-        Oregon did, the sets would have missed each other.
+        R + W is not more than 5, so the sets meet in Oregon only by luck. If the link to Oregon were slow too, Ann’s
+        two nodes would be Virginia and Frankfurt, and Ken would get the old page.
     - id: w5-r1
       label: W = 5, R = 1
       variant: {w: 5, r: 1}
@@ -76,7 +76,7 @@ lesson:
       A request waits for the slowest node of its quorum. If the sets are to overlap, a smaller W needs a larger R, so
       faster writes mean slower reads.
   check:
-    text: With W = 3 and R = 3, Oregon and Frankfurt lose power. Ann writes, and Ken reads. What does he get?
+    text: W and R are 3, and all links are fast, but Oregon and Frankfurt lose power. What does Ken get now?
     choices:
       - {text: The new page, if: [new]}
       - {text: The old page, if: [old]}
@@ -95,7 +95,7 @@ lesson:
     - name: Quorum
       definition: >-
         A set of nodes that a request waits for. Of N replicas, a write waits for W, and a read for R. If R + W > N,
-        the two sets always share a node. In hearsay the app gathers the quorum, and the nodes know nothing of it.
+        the two sets always share a node. In hearsay, the app asks the nodes and counts their responses.
     - name: Majority
       definition: More than half of the nodes. Any two majorities share a node.
   source:

@@ -39,8 +39,8 @@ lesson:
       label: Two of three
       answer: 1
       explanation: >-
-        R + W > N protects only a write that is acknowledged, and Ann is still waiting. So far only Virginia has her
-        page. Ben’s two nodes include Virginia, and Ken’s do not.
+        R + W > N protects only a write that is acknowledged. When Ken read, Ann was still waiting, and only Virginia
+        had her page. Ben’s two nodes included Virginia, and Ken’s did not.
 
         Either result alone would be allowed while the write is under way. But with a single replica, the old page
         could never follow the new one, so this is not linearizable.
@@ -49,11 +49,11 @@ lesson:
       variant: {model: quorum-write-back}
       answer: 0
       explanation: >-
-        Ben’s two responses differ, so he does not accept the new page until W = 2 nodes have it. This is called a
-        write-back. Every later read quorum overlaps those two nodes, so Ken cannot get the old page.
+        Ben’s two responses differ, so he does not accept the new page until W = 2 nodes have it, which are marked
+        “W Ben”. Every later read quorum overlaps those two, so Ken cannot get the old page.
 
-        In the textbook, Ben sends the page to the other nodes himself. In hearsay, he waits until
-        replication has brought it there.
+        This is called a write-back, because in most systems Ben would send the page to the nodes himself. In hearsay,
+        he waits until replication has brought it there.
   cost: {id: read, text: A read that meets an unfinished write needs a second round.}
   check:
     text: >-
@@ -65,11 +65,11 @@ lesson:
     variant: {model: quorum-write-back, scene: check}
     answer: 0
     explanation: >-
-      Virginia did not have Ken’s write yet, so it gave Ann’s an earlier timestamp, and the later write lost, as in
-      “Two clocks”. A writer must therefore first read from R nodes, which include one with Ken’s write, and choose
-      a timestamp after theirs.
+      The quorums overlap, but they go by timestamps. Virginia did not have Ken’s write yet, so it stamped Ann’s as
+      the older one, as in “Two clocks”. Ireland confirmed her write, because it already had a “newer” page.
 
-      With this first read and the write-back, each key is linearizable. That algorithm is called ABD, after its authors.
+      A writer must therefore first read from R nodes, and use a timestamp above all that it finds. With this and the
+      write-back, each key is linearizable. The algorithm is called ABD, after its authors.
   terms:
     - name: Overlap
       definition: >-
@@ -82,7 +82,7 @@ lesson:
     - name: ABD
       definition: >-
         An algorithm that makes a key linearizable with overlapping quorums, and without a primary. A read writes back,
-        and a write first reads the latest timestamp. Unlike consensus, it cannot provide compare-and-set.
+        and a write first reads the latest timestamp. It does not prevent lost updates.
   source:
     paper:
       authors: Hagit Attiya, Amotz Bar-Noy and Danny Dolev

@@ -20,7 +20,7 @@ const writes: Legend = {
 };
 const protocol: Legend = { ...writes, news: "news", routine: "routine" };
 const { news: _, ...withoutAcks } = writes;
-const quorums: Legend = { ...withoutAcks, spare: "not needed for the quorum" };
+const quorums: Legend = { ...withoutAcks, write: "carries a value", spare: "not counted" };
 const spreading: Legend = { write: "push", duplicate: "duplicate", fetched: "fetch", bar: "value", band: "fault" };
 
 const isSame = (a: Message, b: Message) => a.sent === b.sent && a.from === b.from && a.to === b.to && a.kind === b.kind;

@@ -56,13 +56,15 @@ const linkConditions: Partial<Record<Fault["do"], string>> = {
   "net.delay": "slow link to",
 };
 
+const linkConditionOf = (f: Fault) => (f.onlyReplication ? "slow replication to" : linkConditions[f.do]);
+
 /** Returns the labels of the faults that affect some nodes at a time. Faults at time 0 are part of the scene before it. */
 export function troublesOf(lesson: Lesson, recording: Recording, nodes: number[], time: number): string[] {
   const faults = faultsAt(recording, Math.max(0, time)).filter((f) => nodes.includes(f.node));
   const labels = faults.flatMap((fault) => {
-    const label = linkConditions[fault.do];
+    const label = linkConditionOf(fault);
     if (!label) return conditions[fault.do] ?? [];
-    const ends = faults.filter((f) => linkConditions[f.do] === label).map((f) => lesson.nodes[f.to!].name);
+    const ends = faults.filter((f) => linkConditionOf(f) === label).map((f) => lesson.nodes[f.to!].name);
     const count = new Set(ends).size;
     return `${label} ${count === 1 ? ends[0] : `${count} nodes`}`;
   });
