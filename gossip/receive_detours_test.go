@@ -81,7 +81,7 @@ func TestTriesBackOffUnlessTheyHelp(t *testing.T) {
 		began     []int // the seconds at which the tries begin
 		seconds   int   // that they take together
 	}{
-		{name: "the pauses double up to 80 s", via: "c1", began: wasted, seconds: 18},
+		{name: "the backoff doubles up to 80 s", via: "c1", began: wasted, seconds: 18},
 		{name: "the usual rate is not enough", via: "c1", rate: 1000, began: wasted, seconds: 18},
 		{name: "a faster try goes on", via: "c1", rate: 1001, began: []int{10}, seconds: 320},
 		{name: "in the same region, twice that rate is not enough", via: "a2", rate: 2000, began: wasted, seconds: 18},
@@ -130,12 +130,12 @@ func TestDetourAvoidsTheSlowPath(t *testing.T) {
 		want           store.NodeID
 		after          int // in seconds
 	}{
-		{name: "a neighbor comes first", source: "a1", holders: nodes{"a1", "a2", "b1", "c1"}, want: "b1", after: 10},
+		{name: "a local peer comes first", source: "a1", holders: nodes{"a1", "a2", "b1", "c1"}, want: "b1", after: 10},
 		{name: "then a third region", source: "a1", holders: nodes{"a1", "a2", "c1"}, want: "c1", after: 10},
-		{name: "then a neighbor of the writer", source: "a1", holders: nodes{"a1", "a2"}, want: "a2", after: 10},
+		{name: "then another node of the writer's region", source: "a1", holders: nodes{"a1", "a2"}, want: "a2", after: 10},
 		{name: "the writer avoids the fetcher", source: "b1", holders: nodes{"a1"}, lacks: nodes{"b1"}, want: "a1", after: 10},
 		{name: "a slow third region is left", source: "c1", holders: nodes{"a1", "c1", "c2"}, want: "a1", after: 10},
-		{name: "a slow neighbor is left", source: "b1", holders: nodes{"a1", "b1"}, want: "a1", after: 10},
+		{name: "a slow local peer is left", source: "b1", holders: nodes{"a1", "b1"}, want: "a1", after: 10},
 		{name: "a third region gets 3 s to catch up", source: "a1", holders: nodes{"a1", "a2"}, lacks: nodes{"c1"}, want: "a2", after: 13},
 		{name: "there is no other path", source: "a1", holders: nodes{"a1"}, lacks: nodes{"c1"}, after: 30},
 	} {
@@ -168,7 +168,7 @@ func TestTryIsJudgedByItsOwnBytes(t *testing.T) {
 	}
 }
 
-// The node asks c1 for a write, and then waits for its neighbor.
+// The node asks c1 for a write, and then waits for a local peer.
 func TestTryAvoidsARegionThatHasNotAnswered(t *testing.T) {
 	for answers, want := range map[bool]store.NodeID{false: "a1", true: "c1"} {
 		r := newDetourRig("a1", "b1", "c1")
@@ -197,7 +197,7 @@ func TestRegionThatHasNotAnsweredIsTriedIfItIsTheOnlyOne(t *testing.T) {
 }
 
 // The try through c1 fails after 13 s. The node then happens to fetch from c1.
-func TestPauseDoesNotHoldANodeWhereItsTryFailed(t *testing.T) {
+func TestBackoffDoesNotHoldANodeWhereItsTryFailed(t *testing.T) {
 	r := newDetourRig("a1", "c1")
 	for range 14 {
 		r.round("a1", "a1", "c1")
@@ -212,15 +212,15 @@ func TestPauseDoesNotHoldANodeWhereItsTryFailed(t *testing.T) {
 	}
 }
 
-func TestLagIsForgottenAfterItsPause(t *testing.T) {
+func TestLagIsForgottenAfterItsBackoff(t *testing.T) {
 	r := newDetourRig("a1", "c1")
 	for range 14 {
 		r.round("a1", "a1", "c1")
 	}
 	if r.Tick(32*time.Second, nil); len(r.lags) != 1 {
-		t.Error("the origin is forgotten during its pause")
+		t.Error("the origin is forgotten during its backoff")
 	}
 	if r.Tick(33*time.Second, nil); len(r.lags) != 0 {
-		t.Error("the origin is remembered after its pause, although none of its writes is awaited")
+		t.Error("the origin is remembered after its backoff, although none of its writes is awaited")
 	}
 }

@@ -17,8 +17,8 @@ const nodesPerTry = 2
 // chooseVia returns the peer through which the try t should get the oldest missing write of l, or
 // nil if no suitable peer is known to have it. A node of this region is the best.
 func (ds *detours) chooseVia(now time.Duration, l *lag, t *try) *peer {
-	neighbors := peersWhere(ds.peers.Local(), func(p *peer) bool { return !slices.Contains(t.avoided, p.ID) })
-	if via := ds.nearestWithOldest(now, l, t, neighbors); via != nil {
+	localPeers := peersWhere(ds.peers.Local(), func(p *peer) bool { return !slices.Contains(t.avoided, p.ID) })
+	if via := ds.nearestWithOldest(now, l, t, localPeers); via != nil {
 		return via
 	}
 	return ds.chooseRemote(now, l, t)
@@ -49,21 +49,22 @@ func (ds *detours) chooseRemote(now time.Duration, l *lag, t *try) *peer {
 // is empty. The less a path shares with the usual one, the earlier is its group:
 //
 //   - A third region avoids every link between the writer's region and this one.
-//   - A neighbor of the writer avoids the links of the writer, and those of this region's fetcher.
+//   - Another node of the writer's region avoids the writer's own links, and those of this region's
+//     fetcher.
 //   - The writer avoids only the latter.
 //
 // Every second turn puts the third regions last, in case their links are slow too. A third
 // region that has not answered this node always comes last; see noteQuestion.
 //
 // The region of a remote source is left out, because this node probably has a single link to all of
-// it. The exception is the writer's region, unless the tries are paused, or this node is telling
-// others in its own region what it fetches, so that they can try that region instead.
+// it. The exception is the writer's region, unless this node is backing off, or is telling others
+// in its own region what it fetches, so that they can try that region instead.
 func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 	writerRegion := ds.regionOf(l.origin)
 	var slowRegion string
 	if t.source != nil {
 		othersTry := now < t.source.sendingUntil && len(ds.peers.Local()) > 0
-		if t.source.Region != writerRegion || othersTry || now < l.pausedUntil {
+		if t.source.Region != writerRegion || othersTry || now < l.backoffUntil {
 			slowRegion = t.source.Region
 		}
 	}
