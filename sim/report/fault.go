@@ -19,6 +19,22 @@ type Fault struct {
 	What string  `json:"what"`
 }
 
+// commonFaults returns the faults of one seed that another seed has at the same times. A fault
+// whose target or strength differs, as that of random(1) does, is described only by its kind.
+func commonFaults(faults, others []Fault) (common []Fault) {
+	for _, f := range faults {
+		coincides := func(other Fault) bool { return other.Kind == f.Kind && other.From == f.From && other.To == f.To }
+		if !slices.ContainsFunc(others, coincides) {
+			continue
+		}
+		if !slices.Contains(others, f) {
+			f.What = "(differs between seeds)"
+		}
+		common = append(common, f)
+	}
+	return common
+}
+
 // plainNames has the common faults, for readers who do not write scenarios.
 var plainNames = map[string]string{
 	"proc.crash":    "outage",

@@ -437,3 +437,29 @@ func TestOneSeedAtRiskIsEnough(t *testing.T) {
 		})
 	}
 }
+
+// A plot over time shades these faults.
+func TestVariantHasTheFaultsThatItsSeedsHaveAtTheSameTime(t *testing.T) {
+	const text = `
+scenario: v1
+name: x
+time: 10s
+topology: {regions: [fra, nyc, tokyo]}
+faults:
+  - {at: 1s, for: 1s, do: net.isolate, on: random(1)}
+  - {at: 3s, for: 1s, do: proc.crash, on: tokyo}
+swarm: {enable: {each_fault_p: 100%}, plan: [{do: proc.pause, count: 1, for: 1s}]}
+assert: {measure: stale_reads, every: 2s}
+`
+	var runs []*scenario.Run
+	for seed := range uint64(5) {
+		runs = append(runs, runScenario(t, text, seed+1))
+	}
+	var got []string
+	for _, f := range newReport("x", runs...).Summary.Variants[0].Faults {
+		got = append(got, f.PlainName())
+	}
+	if want := []string{"isolation (differs between seeds)", "outage on tokyo-1"}; !slices.Equal(got, want) {
+		t.Errorf("the faults are %q, want %q", got, want)
+	}
+}
