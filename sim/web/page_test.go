@@ -53,6 +53,25 @@ func get(h http.Handler, path string, headers ...string) *httptest.ResponseRecor
 	return w
 }
 
+// Only the servers that add the routes of package webrun may show the tab.
+func TestOtherServersOfferNoExperiments(t *testing.T) {
+	s := testSite(t, true)
+	preview, err := s.preview(func() Draft { return Draft{} })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, h := range map[string]http.Handler{"a node": s.handler(Node), "worker dev": s.handler(Cluster), "the preview": preview} {
+		if page := get(h, "/").Body.String(); strings.Contains(page, "experiments") {
+			t.Errorf("%s serves %s, want no experiments", name, page)
+		}
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/experiments/run/simulate/x", nil))
+		if w.Code != http.StatusNotFound && w.Code != http.StatusMethodNotAllowed {
+			t.Errorf("%s responds to a run with %d, want no such route", name, w.Code)
+		}
+	}
+}
+
 func TestEngineIsNotCompressedTwice(t *testing.T) {
 	w := get(testSite(t, true).handler(Cluster), "/engine.wasm.gz", "Accept-Encoding", "gzip")
 	if got := w.Body.String(); got != engine || w.Header().Get("Content-Encoding") != "" {

@@ -114,7 +114,7 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 		}
 		n.Name = s.Name
 		n.Region = s.Region
-		n.settings = settingsOf(s)
+		n.settings = SettingsOf(s)
 		if c.name != "" && c.name != s.Cluster {
 			return nil, fmt.Errorf("%s belongs to cluster %s, but %s belongs to %s; list the nodes of only one cluster",
 				c.Nodes[0].Admin, c.name, n.Admin, s.Cluster)

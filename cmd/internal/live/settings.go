@@ -15,7 +15,8 @@ import (
 // A running cluster supplies the settings that a scenario leaves out, and must have those that it
 // states.
 
-func settingsOf(s client.Status) scenario.NodeSettings {
+// SettingsOf returns the settings of the node that has the status s.
+func SettingsOf(s client.Status) scenario.NodeSettings {
 	duration := func(seconds float64) time.Duration {
 		return time.Duration(seconds * float64(time.Second)).Round(time.Microsecond)
 	}

@@ -33,6 +33,9 @@ func (t *Target) Survey(ctx context.Context) *Survey {
 	return s
 }
 
+// Err returns the reason why no run can begin on the nodes, such as their faults, or nil.
+func (s *Survey) Err() error { return s.err }
+
 func (s *Survey) connect(ctx context.Context) (err error) {
 	hasGateway := s.target.Name == Dev
 	if hasGateway {

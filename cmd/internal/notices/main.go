@@ -57,6 +57,10 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
+	report, err := os.ReadFile("sim/web/dist/report.html")
+	if err != nil {
+		return err
+	}
 	modules, err := listModules()
 	if err != nil {
 		return err
@@ -71,8 +75,21 @@ func run(args []string) error {
 	fmt.Fprintf(&out, "\n# The licence of hearsay\n\n%s", own)
 	fmt.Fprintf(&out, "\n# Go and its modules\n%s", goModules)
 	_, packages, _ := bytes.Cut(webApp, []byte("\n")) // drops Vite's heading
-	fmt.Fprintf(&out, "\n# The web app\n%s", packages)
+	fmt.Fprintf(&out, "\n# The web app\n%s%s", packages, onlyInReport(string(report), string(webApp)))
 	return os.WriteFile(args[0], out.Bytes(), 0o644)
+}
+
+// onlyInReport returns the sections on the packages that a report has, and the page does not.
+// Vite's list for a report is in the comment at its end.
+func onlyInReport(report, page string) (sections string) {
+	const heading = "\n## "
+	list := strings.TrimSuffix(report[strings.LastIndex(report, "<!--"):], "-->\n")
+	for _, section := range strings.Split(list, heading)[1:] {
+		if name, _, _ := strings.Cut(section, "\n"); !strings.Contains(page, heading+name) {
+			sections += heading + section
+		}
+	}
+	return sections
 }
 
 // A module is a Go module of which some packages are compiled into a target.

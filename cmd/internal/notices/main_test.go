@@ -40,6 +40,7 @@ func TestNoticesHaveEveryKindOfSource(t *testing.T) {
 		"a font":                   `SIL OPEN FONT LICENSE`,
 		"a directory with Latin-1": `copyright © <year> The FreeType`,
 		"the web app":              `## preact - `,
+		"a report":                 `## modern-gif - `,
 		"data":                     `cloudflare-colo-list`,
 		"hearsay itself":           `# The licence of hearsay\n\s+Apache License`,
 	} {

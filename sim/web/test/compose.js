@@ -35,6 +35,25 @@ test("a visitor cuts a region off, reads a stale value, heals, and opens a lesso
   await look(page, "compose-lesson");
 });
 
+test("the tab Experiments runs a simulation, and a scenario on the containers", async (t) => {
+  const page = await open(t, `${url}/#experiments`, { expected: /status of 404/ }); // a run deletes its namespace
+  const report = page.frameLocator("iframe");
+  const link = (name) => page.getByRole("link", { name, exact: true });
+  await sees(page.getByRole("listitem").filter({ has: link("both-sides-of-a-cut-write") }), "also runs on this cluster");
+  await link("both-sides-of-a-cut-write").click();
+  await press(page, "Run");
+  await report.getByText("46.4 ± 3.5 %").waitFor(); // as in the README
+
+  await link("All experiments").click();
+  await link("this-cluster").click();
+  await press(page, "Run on this cluster…");
+  await press(page, /^Start/);
+  await says(page, "ap-northeast is cut off.");
+  await link("Go to the report").click();
+  await report.getByRole("img", { name: /Reads that miss/ }).waitFor();
+  await report.getByRole("heading", { name: /Passed/ }).waitFor();
+});
+
 test("a stopped container is shown as down, and the page keeps working", async (t) => {
   // Docker removes and adds the container's network interface, and Chromium then aborts the requests that are in flight.
   const page = await open(t, url, { expected: /status of 50[023]|ERR_NETWORK_CHANGED/ });

@@ -39,6 +39,17 @@ test("five regions after a conflict, while one is cut off and misses a write", a
   await page.screenshot({ path: join(root, "docs/images/web-ui.png") });
 });
 
+test("the tab Experiments, after its first example has run", async (t) => {
+  const cluster = await start(t, "dev", "--listen", "127.0.0.1:0");
+  const url = new URL("#experiments?scenario=both-sides-of-a-cut-write", cluster.page).href;
+  const page = await open(t, url, { viewport: { width: 1280, height: 720 }, deviceScaleFactor: 1.5 });
+  await press(page, "Run");
+  await page.frameLocator("iframe").getByRole("img").first().waitFor();
+  await page.locator(".scenario").evaluate((editor) => editor.scrollTo(0, editor.scrollHeight));
+  await settled(page.frameLocator("iframe").locator("main"));
+  await page.screenshot({ path: join(root, "docs/images/experiments.png") });
+});
+
 test("a lesson, at the step where its read is stale", async (t) => {
   const cluster = await start(t, "dev", "--listen", "127.0.0.1:0", "--regions", "1");
   const url = new URL("?present#the-reload", cluster.page).href;

@@ -1,7 +1,7 @@
 // Tests the report's card "Watch a write spread".
 
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
 import { button, directory, field, look, openReport, phone, press, sees } from "./harness.js";
@@ -105,4 +105,35 @@ test("neighbouring regions have their names from the file, and hide none of each
 test("regions without a location get no map", async (t) => {
   const card = await openCard(t, ["topology: {regions: [a, b]}", "network: {matrix_rtt_ms: {a-b: 50}}"]);
   assert.equal(await card.count(), 0);
+});
+
+/** Returns the size of a GIF, and the number of its frames and of its blue pixels in the first and the last. It runs in the page. */
+async function inspect(base64) {
+  const data = Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
+  const decoder = new ImageDecoder({ data, type: "image/gif" });
+  await decoder.tracks.ready;
+  const { frameCount, repetitionCount } = decoder.tracks.selectedTrack;
+  const blue = [];
+  for (const frameIndex of [0, frameCount - 1]) {
+    const { image } = await decoder.decode({ frameIndex });
+    const pen = new OffscreenCanvas(image.displayWidth, image.displayHeight).getContext("2d");
+    pen.drawImage(image, 0, 0);
+    const { data: pixels, width } = pen.getImageData(0, 0, image.displayWidth, image.displayHeight);
+    const halves = [0, 0];
+    for (let i = 0; i < pixels.length; i += 4) if (pixels[i + 2] - pixels[i] > 100) halves[Number((i / 4) % width > width / 2)]++;
+    blue.push(halves);
+  }
+  return { frameCount, loops: repetitionCount === Infinity, blue };
+}
+
+test("a GIF has the whole replay on every map, and is made offline", async (t) => {
+  const cut = 'faults: {at: 2s, for: "${cut}", do: net.isolate, on: ap-northeast}';
+  const card = await openCard(t, [threeRegions, fromAmerica, "vary: {cut: [0s, 6s]}", cut], { offline: true });
+  const [download] = await Promise.all([card.page().waitForEvent("download"), press(card, "Download as an animated GIF")]);
+  await sees(card, "Saved as test.gif.");
+  const gif = await card.page().evaluate(inspect, await readFile(await download.path(), "base64"));
+  assert.deepEqual([gif.frameCount, gif.loops], [51, true]);
+  const [first, last] = gif.blue;
+  const sevenDots = 500; // pixels, at least
+  for (const map of [0, 1]) assert(last[map] - first[map] > sevenDots, `map ${map} does not fill: ${gif.blue}`);
 });

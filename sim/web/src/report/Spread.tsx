@@ -4,9 +4,10 @@ import { useMemo, useState } from "preact/hooks";
 import { time } from "../chart/units";
 import { Card, Select } from "../controls";
 import { reducedMotion } from "../features";
-import { list } from "../format";
+import { list, messageOf } from "../format";
 import { useFrames } from "../hooks";
 import { variantName } from "./assertions";
+import { record, type Film, type Scene } from "./gif";
 import { choicesOf, faultsAt, healedBy, pace, slowest, statesAt, steps, waits, type Replay, type State } from "./replay";
 import { regionName, SpreadMap } from "./SpreadMap";
 import type { Run, Summary } from "./types";
@@ -34,52 +35,90 @@ function describeFaults(state: string, occurrences: string[]): string {
   return names.length > 0 ? `${state}: ${[...names.slice(0, maxNames), ...more].join("; ")}.` : "";
 }
 
-function Figure({ run, replay, after, differs }: { run: Run; replay: Replay; after: number; differs: boolean }) {
+/** Returns what a map shows at a time. With `differs`, the maps show different writes. */
+function sceneOf(replay: Replay, after: number, differs: boolean): Scene {
   const states = statesAt(replay.write, after);
   const count = (state: State) => states.filter((s) => s === state).length;
   const active = describeFaults("Active", faultsAt(replay, after));
   const which = differs ? nameOf(replay) : `from ${originOf(replay)}`;
   const nodes = `${count("has")} of ${count("has") + count("lacks")} nodes`;
   const isAboutReaders = replay.spread.profile && !replay.write.unread;
-  return (
-    <figure>
-      {run.variant && <h3>{variantName(run)}</h3>}
-      <SpreadMap replay={replay} states={states} />
-      <figcaption>
-        <span>
-          {isAboutReaders ? `Readers on ${nodes} see the write ${which}. ` : `The write ${which} is on ${nodes}. `}
-          {progress(replay, states, after)}
-          {replay.write.unread && " No other node read it, so this is only its arrival."}
-        </span>{" "}
-        <span class={active ? "bad" : "good"}>{active || describeFaults("Ended", healedBy(replay, after))}</span>
-      </figcaption>
-    </figure>
-  );
+  const where = isAboutReaders ? `Readers on ${nodes} see the write ${which}.` : `The write ${which} is on ${nodes}.`;
+  const unread = replay.write.unread ? " No other node read it, so this is only its arrival." : "";
+  return {
+    states,
+    progress: `${where} ${progress(replay, states, after)}${unread}`,
+    faults: active || describeFaults("Ended", healedBy(replay, after)),
+    troubled: active !== "",
+  };
 }
 
-function Legend({ hasAbsent, hasProfile }: { hasAbsent: boolean; hasProfile: boolean }) {
-  const entries = [
+const Figure = ({ title, replay, scene }: { title: string; replay: Replay; scene: Scene }) => (
+  <figure>
+    {title && <h3>{title}</h3>}
+    <SpreadMap replay={replay} states={scene.states} />
+    <figcaption>
+      <span>{scene.progress}</span> <span class={scene.troubled ? "bad" : "good"}>{scene.faults}</span>
+    </figcaption>
+  </figure>
+);
+
+function legendOf(replays: Replay[]): Film["legend"] {
+  const hasProfile = replays.some((r) => r.spread.profile);
+  const legend: Film["legend"] = [
     ["writer", "ring: the writer’s region"],
     ["has", hasProfile ? "no read misses the write any more" : "has the write"],
     ["lacks", hasProfile ? "lacks or hides it" : "lacks it"],
-    ...(hasAbsent ? [["absent", "joins later or has left"]] : []),
   ];
+  return replays.some((r) => r.write.absent) ? [...legend, ["absent", "joins later or has left"]] : legend;
+}
+
+const Legend = ({ entries }: { entries: Film["legend"] }) => (
+  <ul class="dots">
+    {entries.map(([look, meaning]) => (
+      <li>
+        <svg viewBox="-7 -7 14 14" aria-hidden="true">
+          <circle class={look} r="5" />
+        </svg>
+        {meaning}
+      </li>
+    ))}
+  </ul>
+);
+
+/** A GIF has a frame for every so many steps of the slider. */
+const stepsPerFrame = 4;
+
+function SaveGIF({ film, name }: { film: () => Film; name: string }) {
+  const [state, setState] = useState("");
+  const [isBusy, setBusy] = useState(false);
+  async function save() {
+    if (isBusy) return;
+    setBusy(true);
+    try {
+      const gif = await record(film(), (share) => setState(share < 1 ? `Drawing, ${Math.floor(100 * share)} %…` : "Compressing…"));
+      const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(gif), download: `${name}.gif` });
+      link.click();
+      setState(`Saved as ${link.download}.`);
+    } catch (e) {
+      setState(`The GIF could not be made: ${messageOf(e)}`);
+    }
+    setBusy(false);
+  }
   return (
-    <ul class="dots">
-      {entries.map(([look, meaning]) => (
-        <li>
-          <svg viewBox="-7 -7 14 14" aria-hidden="true">
-            <circle class={look} r="5" />
-          </svg>
-          {meaning}
-        </li>
-      ))}
-    </ul>
+    <p class="note">
+      <button class="link" aria-disabled={isBusy} onClick={save}>
+        Download as an animated GIF
+      </button>{" "}
+      <span role="status" aria-busy={isBusy}>
+        {state}
+      </span>
+    </p>
   );
 }
 
 /** Each of the runs must have a spread. */
-export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; summary: Summary }) {
+export function Spread({ name, runs, summary: { variants, failure } }: { name: string; runs: Run[]; summary: Summary }) {
   const choices = useMemo(() => choicesOf(runs.map((run) => run.spread!)), []);
   const [replays, setReplays] = useState(() => slowest(choices));
   const { times, still } = useMemo(() => pace(replays), [replays]);
@@ -100,7 +139,8 @@ export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; 
   useFrames(playing, (elapsed) => seek(position + (steps * elapsed) / replayLength, true));
 
   const step = Math.round(position);
-  const elapsed = `${step === 0 ? "0 ms" : time(times[step])} after the write`;
+  const elapsedAt = (step: number) => `${step === 0 ? "0 ms" : time(times[step])} after the write`;
+  const elapsed = elapsedAt(step);
   const rewinds = atStill || position === steps;
   const about = [
     "A dot is a node, and the slider shortens long waits. One write is only an example",
@@ -113,6 +153,15 @@ export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; 
   ];
   const differs = new Set(replays.map(nameOf)).size > 1;
   const latest = (choice: Replay[]) => choice.reduce((a, b) => (b.write.at > a.write.at ? b : a));
+  const maps = runs.map((run, i) => ({ title: variantName(run), replay: replays[i] }));
+  const film = (): Film => ({
+    maps,
+    legend: legendOf(replays),
+    frames: Array.from({ length: steps / stepsPerFrame + 1 }, (_, frame) => ({
+      elapsed: elapsedAt(frame * stepsPerFrame),
+      scenes: replays.map((replay) => sceneOf(replay, times[frame * stepsPerFrame], differs)),
+    })),
+  });
   return (
     <Card id="spread" title="Watch a write spread" about={about.join("")}>
       <div class="row">
@@ -138,12 +187,13 @@ export function Spread({ runs, summary: { variants, failure } }: { runs: Run[]; 
           />
         </label>
       </div>
-      <Legend hasAbsent={replays.some((r) => r.write.absent)} hasProfile={replays.some((r) => r.spread.profile)} />
+      <Legend entries={legendOf(replays)} />
       <div class="maps" aria-live={playing || runs.length > 1 ? "off" : "polite"}>
-        {runs.map((run, i) => (
-          <Figure run={run} replay={replays[i]} after={times[step]} differs={differs} />
+        {maps.map((map) => (
+          <Figure {...map} scene={sceneOf(map.replay, times[step], differs)} />
         ))}
       </div>
+      <SaveGIF film={film} name={name} />
     </Card>
   );
 }

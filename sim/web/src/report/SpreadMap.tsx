@@ -14,7 +14,7 @@ const named = { regions: 12, width: 50 };
 const separated = 30;
 /** A map of fewer pixels is taller for its width, and has no room for a name among many regions. */
 const narrow = 500;
-const labelFont = "600 12px system-ui, sans-serif";
+export const labelFont = "600 12px system-ui, sans-serif";
 const labelHeight = 15; // pixels
 /** The outline is too coarse for a map of fewer degrees. */
 const leastSpan = 60;
@@ -58,7 +58,7 @@ function separate(circles: (Point & { reach: number })[]) {
 }
 
 /** Places the land, the dots, and a circle around the dots of each region. */
-function arrange({ regions, home }: Spread, width: number) {
+export function arrange({ regions, home }: Spread, width: number) {
   const nodesAt = Map.groupBy(home.keys(), (node) => home[node]);
   const radius = clamp(width / (16 * Math.sqrt(home.length)), 1.8, 4 + width / 250);
   const reaches = regions.map((_, region) => {
@@ -89,7 +89,7 @@ function arrange({ regions, home }: Spread, width: number) {
     const { x, y } = circles[region];
     return { x: x + 2 * radius * distance * Math.sin(angle), y: y - 2 * radius * distance * Math.cos(angle) };
   });
-  return { width, height, radius, circles, dots, transform: `translate(${origin.x} ${origin.y}) scale(${scale})` };
+  return { width, height, radius, circles, dots, origin, scale, outline: clamp(radius / 3, 0.8, 2) };
 }
 
 /** Puts the name of each region on the side of its dots on which it covers least. */
@@ -114,23 +114,27 @@ function placeLabels(names: Map<number, string>, map: ReturnType<typeof arrange>
   });
 }
 
-export function SpreadMap({ replay: { spread, write }, states }: { replay: Replay; states: State[] }) {
+/** Returns the names of the regions that have room on a map. */
+export function labelsOf({ spread: { regions, home }, write }: Replay, map: ReturnType<typeof arrange>) {
+  if (regions.length > named.regions && map.width < narrow) return [];
+  const namesAll = regions.length <= Math.min(named.regions, map.width / named.width);
+  const chosen = namesAll ? [...regions.keys()] : [home[write.node]];
+  return placeLabels(new Map(chosen.map((region) => [region, regionName(regions[region])])), map);
+}
+
+export function SpreadMap({ replay, states }: { replay: Replay; states: State[] }) {
+  const { spread, write } = replay;
   const frame = useRef<HTMLDivElement>(null);
   const width = useWidth(frame) || narrow;
   const { regions, home } = spread;
   const writer = home[write.node];
   const map = useMemo(() => arrange(spread, width), [spread, width]);
-  const labels = useMemo(() => {
-    if (regions.length > named.regions && width < narrow) return [];
-    const namesAll = regions.length <= Math.min(named.regions, width / named.width);
-    const chosen = namesAll ? [...regions.keys()] : [writer];
-    return placeLabels(new Map(chosen.map((region) => [region, regionName(regions[region])])), map);
-  }, [map, writer]);
+  const labels = useMemo(() => labelsOf(replay, map), [map, writer]);
   const ring = map.circles[writer];
   return (
     <div ref={frame}>
-      <svg viewBox={`0 0 ${width} ${map.height}`} aria-hidden="true" stroke-width={clamp(map.radius / 3, 0.8, 2)}>
-        <path d={land} transform={map.transform} />
+      <svg viewBox={`0 0 ${width} ${map.height}`} aria-hidden="true" stroke-width={map.outline}>
+        <path d={land} transform={`translate(${map.origin.x} ${map.origin.y}) scale(${map.scale})`} />
         {map.dots.map(({ x, y }, node) => (
           <circle class={states[node]} cx={x} cy={y} r={map.radius}>
             <title>{`${regionName(regions[home[node]])}: ${write.arrived[node] === null ? "never" : time(write.arrived[node])}`}</title>

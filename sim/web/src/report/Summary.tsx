@@ -193,6 +193,17 @@ function Assertion({ check }: { check: Check }) {
   );
 }
 
+/** Names the expectations that were missed, each with its measured value. */
+export function Missed({ summary }: { summary: Summary }) {
+  const failed = summary.checks.filter((c) => c.status === "fails");
+  const missed = failed.map((c) => `“${c.label}” is ${c.result}${c.fails_in ? `, with ${c.fails_in.join(" or ")}` : ""}`);
+  return (
+    <p id="missed" class="odd">
+      Not as the scenario expects: {missed.join(". ")}. Each figure is from a single run.
+    </p>
+  );
+}
+
 const verdicts = { ...outcomes, missing: outcomes.expectation, measured: { sign: "", tone: "soft" } };
 
 /** Shows the verdict, and each assertion with its result over all runs. */

@@ -1,0 +1,142 @@
+// Tests the tab Experiments. The limits of its server have their tests in cmd/internal/webrun.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import test from "node:test";
+import { button, field, hears, hearsay, look, open, press, sees, start, translate, visit } from "./harness.js";
+
+const small = (...lines) => ["scenario: v1", "name: small", "topology: {regions: [us-east, eu-west]}", ...lines].join("\n");
+const endless = small("seeds: 100000");
+
+async function openTab(t, hash = "", options = {}) {
+  const cluster = await start(t, "dev", "--listen", "127.0.0.1:0", "--regions", 2, "--nodes-per-region", 1);
+  const page = await open(t, `${cluster.page}#experiments${hash}`, { viewport: { width: 1280, height: 720 }, ...options });
+  return { cluster, page, editor: field(page, "Scenario"), report: page.frameLocator("iframe") };
+}
+
+const link = (page, name) => page.getByRole("link", { name, exact: true });
+
+test("a newcomer changes an example, adds a fault, and gets the plot and a GIF", async (t) => {
+  const { page, editor, report } = await openTab(t);
+  await sees(page, "also runs on this cluster");
+  await sees(page, /^slow: about \d+ s/);
+  const teasers = page.locator(".first li");
+  assert.equal(await teasers.count(), 6);
+  const last = await teasers.last().boundingBox();
+  assert(last.y + last.height <= 720, "the first screen has all six");
+  await look(page, "experiments");
+
+  await link(page, "both-sides-of-a-cut-write").press("Enter");
+  await editor.fill((await editor.inputValue()).replace("for: 1m", "for: 20s"));
+  await page.getByText("Add a fault or a metric").press("Enter");
+  await button(page, /^Add: Crash nodes/).press("Enter");
+  await hears(page, "Added to faults.");
+  assert.match(await editor.inputValue(), /^faults:\n {2}- .*proc\.crash.*\n {2}- .*net\.partition/m);
+  await translate(page);
+  await editor.press("Control+Enter");
+  await hears(page, "The run has ended, and did not pass");
+
+  assert.match(await report.locator("#missed").textContent(), /Lost updates, 10s to 70s: at least 40%” is \d+\.\d+ %/);
+  const plot = await report.getByRole("img").first().boundingBox();
+  assert(plot.y + plot.height / 2 < 720, "the first plot is in view");
+  await press(report, "Go to the map");
+  const [gif] = await Promise.all([page.waitForEvent("download"), press(report, "Download as an animated GIF")]);
+  assert.equal((await readFile(await gif.path())).toString("latin1", 0, 6), "GIF89a");
+
+  await editor.fill("a mistake");
+  await editor.press("Control+Enter");
+  await page.getByRole("alert").waitFor();
+  await link(page, "Previous report").waitFor();
+});
+
+test("a mistake is shown at its line, and no change is lost", async (t) => {
+  const { page, editor } = await openTab(t, "?scenario=packet-loss", { viewport: { width: 360, height: 700 }, colorScheme: "dark" });
+  const example = await editor.inputValue();
+  const mistaken = small("workload: {sesions: 3}");
+  await editor.fill(mistaken);
+  await press(page, "Run");
+  await sees(page.getByRole("alert"), /^Line 4: .*did you mean sessions/);
+  assert.equal(await page.locator(".wrong-line").textContent(), "workload: {sesions: 3}");
+  await page.getByText("Add a fault or a metric").click();
+  await look(page, "experiments-phone");
+  const rows = await page.locator("nav a").evaluateAll((tabs) => new Set(tabs.map((tab) => tab.offsetTop)).size);
+  assert.equal(rows, 1, "the tabs are in one row");
+
+  await press(page, "Undo my changes");
+  assert.equal(await editor.inputValue(), example);
+  await page.reload();
+  await press(page, "Redo my changes");
+  assert.equal(await editor.inputValue(), mistaken);
+});
+
+test("a line can be added to a list in any style", async (t) => {
+  const { page, editor, report } = await openTab(t, "?scenario=packet-loss");
+  await page.getByText("Add a fault or a metric").click();
+  const other = "{do: net.delay, on: all}";
+  for (const list of ["", "faults: []", `faults: [${other}]`, `faults: ${other}`, `faults: # why\n# so\n- ${other}`, `faults:\n    - ${other}`]) {
+    await editor.fill(small("time: 16s", list));
+    await press(page, /^Add: Pause nodes/);
+    await press(page, "Add: Writes that lose a conflict");
+    await press(page, "Run");
+    await page.locator("iframe, [role=alert]").waitFor();
+    assert.deepEqual(await page.getByRole("alert").allTextContents(), [], await editor.inputValue());
+    await report.locator("#results").getByText("Writes that lose a conflict").first().waitFor();
+  }
+});
+
+test("a run continues behind other pages, and no other run stops it", async (t) => {
+  const { page, editor } = await openTab(t, "?scenario=packet-loss");
+  await editor.fill(endless);
+  await press(page, "Run");
+  await sees(page, /\d+ of 100000 runs/);
+  await link(page, "All experiments").click();
+  await link(page, "my-scenario").click();
+  await button(page, "Run").click({ force: true });
+  await link(page, "Your run of packet-loss").click();
+  await press(page, "Stop");
+  await hears(page, "Stopped.");
+});
+
+test("a run on the cluster shows its faults first, and leads from Live back to its report", async (t) => {
+  const { cluster, page, editor, report } = await openTab(t, "?scenario=packet-loss", { expected: /status of 404/ }); // a run deletes its namespace
+  await press(page, "Run on this cluster…");
+  await sees(page.getByRole("alert"), "cannot run packet-loss.yaml");
+  await link(page, "this-cluster").click();
+  await sees(page, "eu-west is cut off from the rest of this cluster");
+  const own = await editor.inputValue();
+
+  await press(page, "Run on this cluster…");
+  await sees(page.getByRole("region", { name: "Result" }), "10s net.isolate on eu-west-1 for 10s");
+  await look(page, "experiments-preview");
+  await editor.fill(own.replace("at: 10s", "at: 0s"));
+  await button(page, /^Start/).waitFor({ state: "detached" }); // these are no longer the faults that were shown
+  await press(page, "Run on this cluster…");
+  await press(page, /^Start/);
+  await sees(page, /^For another \d+ s: isolation on eu-west/);
+  await link(page, "Go back to stop it").click();
+  await press(page, "Stop");
+
+  await editor.fill(own.replace("time: 30s", "time: {warmup: 1s, run: 6s}").replace("at: 10s, for: 10s", "at: 2s, for: 2s"));
+  await press(page, "Run on this cluster…"); // it waits for the end of the faults
+  await press(page, /^Start/);
+  await link(page, "Go to the report").click();
+  await report.getByRole("img", { name: /Reads that miss/ }).waitFor();
+  await report.getByText("The runs used real nodes").waitFor();
+  await sees(page, `hearsay chaos run this-cluster.yaml --target dev --seed 1 --admin ${new URL(cluster.page).host}`);
+  assert.doesNotMatch((await hearsay("chaos", "list", "--admin", cluster.page)).stdout, /isolate/);
+});
+
+test("the page says so if its server has stopped, which leaves no command behind", async (t) => {
+  const { cluster, page, editor } = await openTab(t, "?scenario=packet-loss", { expected: /net::ERR_/ });
+  await editor.fill(endless);
+  await press(page, "Run");
+  await sees(page, /of 100000 runs/);
+  await cluster.stop(); // it waits for the command
+  await sees(page.getByRole("alert"), "The connection to hearsay was lost");
+});
+
+test("the static site has no such tab", async (t) => {
+  const page = await visit(t, "#experiments");
+  await link(page, "Lessons").waitFor();
+  assert.equal(await link(page, "Experiments").count(), 0);
+});
