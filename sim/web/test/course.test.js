@@ -225,7 +225,7 @@ test("the contents name each concept, and letter the appendix", async (t) => {
   const page = await visit(t);
   for (const { id, concept } of lessons) await sees(inContents(page, id), concept);
   const labels = await page.locator(".contents .number:not(:empty)").allTextContents();
-  assert.equal(labels.join(" "), "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 A B");
+  assert.equal(labels.join(" "), "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 A B");
 });
 
 test("the introduction loads the engine, and progress outlasts a reload", async (t) => {

@@ -53,8 +53,8 @@ test("the site is small, also on a server that does not compress", async (t) => 
     const bytes = [...page.served].reduce((sum, [name, body]) => sum + sizeOf(body, name), 0);
     assert(bytes <= limit, `the first result needs ${bytes} bytes, want at most ${limit}`);
   }
-  checkSize(3.25e6, (body) => body.length);
-  checkSize(2.58e6, (body, name) => (name.endsWith(".gz") ? body : gzipSync(body)).length);
+  checkSize(3.3e6, (body) => body.length);
+  checkSize(2.62e6, (body, name) => (name.endsWith(".gz") ? body : gzipSync(body)).length);
 });
 
 test("the engine starts if the browser has already unpacked it", async (t) => {
@@ -268,9 +268,9 @@ async function compareModels(page) {
       .getByRole("row", { name })
       .getByRole("img")
       .evaluateAll((marks) => marks.map((m) => m.ariaLabel));
-  assert.deepEqual(await states(/^No edit replaces/), Array(7).fill("violated"));
-  assert.deepEqual(await states(/^The later write wins/), [...Array(6).fill("happened to hold"), "guaranteed"]);
-  const wantOwnWrites = ["violated", "violated", "guaranteed", "guaranteed", "violated", "guaranteed", "guaranteed"];
+  assert.deepEqual(await states(/^No edit replaces/), Array(8).fill("violated"));
+  assert.deepEqual(await states(/^The later write wins/), [...Array(7).fill("happened to hold"), "guaranteed"]);
+  const wantOwnWrites = ["violated", "violated", "guaranteed", "guaranteed", "violated", "guaranteed", "guaranteed", "guaranteed"];
   assert.deepEqual(await states(/^You see your own/), wantOwnWrites);
   await look(page, "comparison");
   const wide = page.viewportSize();
