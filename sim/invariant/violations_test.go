@@ -192,6 +192,12 @@ func TestViolationsOfLastWriterWins(t *testing.T) {
 			m.ReadView().Fenced = true
 			c.StepEnded(m, true)
 		}},
+		{"a node that is fenced although only another clock was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
+			other := c.cluster.Machines()[(m.Index()+1)%c.cfg.Nodes]
+			c.noteWallClock(other, other.Clock().Wall+int64(time.Hour))
+			m.ReadView().Fenced = true
+			c.StepEnded(m, true)
+		}},
 		{"a restore that replaces a later write", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.checkRestored(m, restoreNear(t, m, -1), m.Node().VersionVector())
 		}},
