@@ -200,15 +200,26 @@ func testUploadIsRetained(t *testing.T, s store.Store, crash func() store.Store)
 	})
 	must(t, s.Drop(released))
 	wantStaged(t, s, released, "abc")
+	wantRetained(t, s, map[store.Upload]bool{kept: true, released: true, discarded: false, upload(5): false})
 
 	// Release leaves the bytes to Sweep.
 	commit(t, s, true, func(b store.Batch) error { return b.Release(released) })
 	wantStaged(t, s, released, "abc")
+	wantRetained(t, s, map[store.Upload]bool{kept: true, released: false})
 	s = crash()
 	must(t, s.Sweep())
 	wantStaged(t, s, kept, "abc")
 	for _, u := range []store.Upload{released, discarded, unsynced} {
 		wantError(t, "ReadStaged", s.ReadStaged(u, 0, make([]byte, 1)), store.ErrNotFound)
+	}
+}
+
+func wantRetained(t *testing.T, s store.Store, want map[store.Upload]bool) {
+	t.Helper()
+	for u, retained := range want {
+		if got, err := s.Retains(u); err != nil || got != retained {
+			t.Errorf("Retains(%v) = %v, %v, want %v", u, got, err, retained)
+		}
 	}
 }
 
@@ -257,6 +268,7 @@ func testCallsAfterClose(t *testing.T, s store.Store, _ func() store.Store) {
 	_, calls["VersionVector"] = s.VersionVector()
 	_, calls["Trimmed"] = s.Trimmed()
 	_, calls["Newest"] = s.Newest()
+	_, calls["Retains"] = s.Retains(upload(1))
 	_, calls["Meta"] = s.Meta("m")
 	_, calls["Digest"] = s.Digest()
 	_, calls["Bucket"] = s.Bucket(0)
