@@ -127,6 +127,12 @@ func (t *Table) Offset(now clock.Reading, id store.NodeID) (time.Duration, bool)
 	return t.readings[i].offset(now), true
 }
 
+// OffsetOf is like Offset for a clock that is not in the table. That clock showed heard.Wall in a
+// message which arrived at heard.Mono. A message that took longer than usual makes it seem behind.
+func (t *Table) OffsetOf(now, heard clock.Reading) time.Duration {
+	return intervalAt(heard, heard.Wall, t.usualDelay).offset(now)
+}
+
 // AwaitsProbe reports whether the statuses of the peer id are so late that only the response to a
 // probe can tell whether its clock is behind. That is also so if they have become later since the
 // last upper bound, which the peer's clock meets just as well if it has been set back.
