@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/memberlist"
+
 	"hearsay/node/wan"
 	"hearsay/store"
 )
@@ -143,5 +145,17 @@ func TestSeedsAreBounded(t *testing.T) {
 	}
 	if err := tr.Join("nowhere"); err == nil {
 		t.Error("Join(nowhere) = nil, want an error")
+	}
+}
+
+// memberlist limits only the metadata of the local node, and msgpack skips an unknown field by
+// recursion. A later release may add fields up to the limit.
+func TestMetadataOfAPeerIsBounded(t *testing.T) {
+	const head, tail = "\x81\xa1z", "\xc0" // a map with the field z, and nil
+	for size, ok := range map[int]bool{memberlist.MetaMaxSize: true, memberlist.MetaMaxSize + 1: false} {
+		nested := head + strings.Repeat("\x91", size-len(head)-len(tail)) + tail // arrays of one element
+		if _, err := decodeMeta([]byte(nested)); (err == nil) != ok {
+			t.Errorf("decodeMeta of %d bytes: %v, want success: %t", size, err, ok)
+		}
 	}
 }

@@ -33,7 +33,12 @@ func encodeMeta(c Config) ([]byte, error) {
 	return b, nil
 }
 
+// decodeMeta decodes the metadata of a peer. memberlist does not limit its size, and msgpack skips
+// an unknown field by recursion, so some megabytes of nested arrays would overflow the stack.
 func decodeMeta(b []byte) (meta, error) {
+	if len(b) > memberlist.MetaMaxSize {
+		return meta{}, fmt.Errorf("metadata has %d bytes, the maximum is %d", len(b), memberlist.MetaMaxSize)
+	}
 	var m meta
 	if err := msgpack.Unmarshal(b, &m); err != nil {
 		return meta{}, fmt.Errorf("decode metadata: %w", err)
