@@ -32,7 +32,9 @@ Exit codes:
   2    usage error; nothing was done
   3    no such key or namespace
   4    a node did not respond
-  130  interrupted`,
+  130  interrupted
+
+A crash prints a stack trace, and also exits with 2 unless GOTRACEBACK=crash is set.`,
 		Example: `  hearsay dev                                  # five regions on this machine
   hearsay kv namespace create notes            # in another terminal
   hearsay kv key put hello world --namespace notes

@@ -20,8 +20,9 @@ spec:
     rules:
       - action: Ignore # an eviction does not count as an attempt
         onPodConditions: [{type: DisruptionTarget}]
-      - action: FailJob # wrong flags or an invalid scenario
-        onExitCodes: {operator: In, values: [2, 16]}
+      # Wrong flags exit with 2, but so does a crash of a container's first process, so 2 is retried.
+      - action: FailJob # an invalid scenario
+        onExitCodes: {operator: In, values: [16]}
       - action: FailIndex # a panic, which the same seed would repeat; the log has the seed and the stack
         onExitCodes: {operator: In, values: [15]}
   # There is no ttlSecondsAfterFinished, because the logs of the pods are the results.
