@@ -128,7 +128,7 @@ func TestOnlyFencedMemberIsAskedForFullStatus(t *testing.T) {
 	}
 }
 
-// A fenced member cannot finish a snapshot, and so may never say which writes of a lost member it
+// A fenced member may be stuck in a snapshot, and so never say which writes of a lost member it
 // has. Ballots for the lost member alone would fail, and each failure would restart the wait for
 // the removal of the fenced one.
 func TestLostMemberIsRemovedTogetherWithFencedOne(t *testing.T) {
@@ -168,6 +168,33 @@ func TestFencedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 	n.run(30 * time.Second)
 	if _, removed := n.site("a1").Membership().Epoch().WasRemoved("a3"); !removed {
 		t.Error("the fenced member was not removed")
+	}
+}
+
+// A recovery waits for that snapshot. The other member cannot remove the fenced one here, because
+// the votes are lost.
+func TestFencedMemberFinishesItsSnapshot(t *testing.T) {
+	n := newClusterWith(t, gcConfig(), "a1")
+	a := n.sites[0]
+	large := n.writeLarge(a, "large", 3)
+	n.run(3 * time.Second)
+	n.lose = losePages
+	fenced := n.join("a2")
+	n.until("a2 needs a snapshot", func() bool { return fenced.Membership().IsMember() && fenced.NeedsSnapshot() })
+	fenced.SetFenced(true)
+	fenced.SetReadOnly(true)
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isMembership(m) }
+	n.run(10 * time.Second)
+	if fenced.replica.entries[large.Key] != nil {
+		t.Fatal("the snapshot went on although the disk is full")
+	}
+
+	fenced.SetReadOnly(false)
+	n.until("a2 has the value", func() bool { return fenced.hasSnapshot() && fenced.replica.entries[large.Key] == large })
+	later := n.write(a, "later", 10)
+	n.run(3 * time.Second)
+	if fenced.replica.entries[later.Key] != nil {
+		t.Error("the fenced member accepts entries after its snapshot")
 	}
 }
 
