@@ -28,6 +28,7 @@ func (w *World) Result() *sim.Result {
 		Finished:     w.verdict.settled && w.verdict.violation == nil,
 		Converged:    w.ending.converged,
 		ClockWait:    w.ending.clockWait,
+		NeverHealed:  w.ending.neverHealed,
 		Stats:        stats,
 		Writes:       w.spread.writes,
 		StillPushing: w.spread.mayPushAgain(),

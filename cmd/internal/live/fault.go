@@ -24,7 +24,7 @@ func backgroundFaults(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 
 	// Each region loses what it sends. Faults with On would affect every link twice, once for each
 	// end.
-	loss := fault.NetLoss{Probability: fault.Fraction(cfg.Network.Loss) / 1e6}
+	loss := cfg.Network.NetLoss()
 	for region := range cfg.Regions {
 		f := sim.Fault{Spec: loss, For: lasts, From: cfg.Topology.Machines(region)}
 		for machine, home := range cfg.Topology.Home {
