@@ -16,9 +16,9 @@ type PeerLag struct {
 	// MissingHere counts the writes that the peer has and this node lacks, and MissingThere the
 	// reverse.
 	MissingHere, MissingThere uint64
-	// AckedThrough is a timestamp up to which the peer is known to have all writes that were
-	// acknowledged at level `region`. It is zero if unknown.
-	AckedThrough clock.Timestamp
+	// Resolved is a timestamp up to which the peer is known to have all writes, and AckedThrough is
+	// the same for those that were acknowledged at level `region`. Each is zero if unknown.
+	Resolved, AckedThrough clock.Timestamp
 }
 
 // peerLags compares this node's writes with those of each connected peer, in the order of their
@@ -33,6 +33,7 @@ func peerLags(now time.Duration, peers []*peer, coverage *coverage) []PeerLag {
 			continue
 		}
 		lag.Known = true
+		lag.Resolved = p.holdings.resolved
 		lag.AckedThrough = p.holdings.ackedThrough
 		for _, dot := range coverage.Missing(p.Vector()) {
 			lag.MissingHere += dot.Seq - own.At(dot.Origin)

@@ -11,7 +11,12 @@ import (
 
 // With a wrong clock, the staleness is unknown.
 func TestStalenessNeedsACorrectClock(t *testing.T) {
-	readView := node.ReadView{AckedThrough: clock.Timestamp{Wall: 98 * nanosPerSecond}, Clock: at(100), MaxSkew: 500 * time.Millisecond}
+	readView := node.ReadView{
+		Resolved:     clock.Timestamp{Wall: 88 * nanosPerSecond},
+		AckedThrough: clock.Timestamp{Wall: 98 * nanosPerSecond},
+		Clock:        at(100),
+		MaxSkew:      500 * time.Millisecond,
+	}
 	skewed := readView
 	skewed.ClockSkewed = true
 	corrected := readView
@@ -25,8 +30,8 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 		now.Wall += int64(by)
 		return now
 	}
-	// The staleness is the age of AckedThrough, 3 s, plus MaxSkew. A step of up to half of MaxSkew
-	// is tolerated.
+	// The region staleness is the age of AckedThrough, 3 s, plus MaxSkew. The staleness is 10 s
+	// more. A step of up to half of MaxSkew is tolerated.
 	tests := []struct {
 		name     string
 		readView node.ReadView
@@ -43,6 +48,12 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 		{"all clocks used to be a minute ahead", allSetBack, steppedBy(0), 0, false},
 	}
 	for _, tt := range tests {
+		if got, known := tt.readView.RegionStaleness(tt.now); got != tt.want || known != tt.known {
+			t.Errorf("%s: RegionStaleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.known)
+		}
+		if tt.known {
+			tt.want += 10 * time.Second
+		}
 		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.known {
 			t.Errorf("%s: Staleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.known)
 		}

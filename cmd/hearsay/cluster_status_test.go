@@ -145,7 +145,7 @@ func TestClusterStatusShowsNetworkProblems(t *testing.T) {
 
 // The summary claims that writes arrive in time only if every node confirms it.
 func TestClusterStatusBound(t *testing.T) {
-	fresh := client.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
+	fresh := client.Freshness{RegionStaleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
 	for _, tt := range []struct {
 		change func(*client.Freshness)
 		want   string
@@ -155,15 +155,15 @@ func TestClusterStatusBound(t *testing.T) {
 			want:   "writes arrive within the bound of 60 s.",
 		},
 		{
-			change: func(f *client.Freshness) { f.Staleness = new(10.5) },
+			change: func(f *client.Freshness) { f.RegionStaleness = new(10.5) },
 			want:   "writes of the last 10 s may be missing",
 		},
 		{
-			change: func(f *client.Freshness) { f.Staleness = nil },
+			change: func(f *client.Freshness) { f.RegionStaleness = nil },
 			want:   "it is unknown whether writes reach b",
 		},
 		{
-			change: func(f *client.Freshness) { f.Staleness = new(3600.5) },
+			change: func(f *client.Freshness) { f.RegionStaleness = new(3600.5) },
 			want:   "writes exceed the bound of 60 s, and those of the last 3600 s may be missing.",
 		},
 		{
@@ -172,7 +172,7 @@ func TestClusterStatusBound(t *testing.T) {
 		},
 		{
 			change: func(f *client.Freshness) {
-				f.Staleness = new(21.5)
+				f.RegionStaleness = new(21.5)
 				f.Members = []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
 			},
 			want: "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far.",
@@ -187,8 +187,8 @@ func TestClusterStatusBound(t *testing.T) {
 
 // The first node knows the staleness of a peer whose admin port is silent.
 func TestClusterStatusHeadlineAgreesWithItsTable(t *testing.T) {
-	fresh := client.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
-	behind := client.Peer{ID: "b", Name: "b", Connected: true, Staleness: new(90.5)}
+	fresh := client.Freshness{RegionStaleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
+	behind := client.Peer{ID: "b", Name: "b", Connected: true, RegionStaleness: new(90.5)}
 	out := mergeStatus([]client.Status{{ID: "a", Name: "a", Freshness: fresh, Peers: []client.Peer{behind}}}).String()
 	checkContains(t, out, "writes exceed the bound of 60 s, and those of the last 90 s may be missing")
 }

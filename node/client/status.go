@@ -63,9 +63,13 @@ type LatestWrite struct {
 type Freshness struct {
 	// Resolved is the timestamp up to which the node has every acknowledged write, or empty if
 	// unknown.
-	Resolved         string    `json:"resolved"`
-	Staleness        *float64  `json:"staleness_seconds"` // the staleness of a read at this node now; nil if unknown
-	PropagationBound float64   `json:"bound_seconds"`     // met while Staleness minus MaxSkew is at most this
+	Resolved string `json:"resolved"`
+	// Staleness is the staleness of a read at this node now, which grows while any member is
+	// silent. RegionStaleness leaves out the writes that were acknowledged only at level Local, and
+	// tells whether the node keeps up. Each is nil if unknown.
+	Staleness        *float64  `json:"staleness_seconds"`
+	RegionStaleness  *float64  `json:"region_staleness_seconds"`
+	PropagationBound float64   `json:"bound_seconds"` // met while RegionStaleness minus MaxSkew is at most this
 	MaxSkew          float64   `json:"max_skew_seconds"`
 	StatusInterval   float64   `json:"status_interval_seconds"`
 	ExchangeInterval float64   `json:"exchange_interval_seconds,omitzero"` // the time between batches; 0 with immediate propagation
@@ -145,7 +149,7 @@ type Member struct {
 	// AckedThrough says how current this node's copy of the member's writes is: the node has every
 	// write that, as far as the member knows, its region acknowledged before this timestamp. Age is
 	// how long ago AckedThrough was. The highest Age among the members determines the node's
-	// staleness. Both are empty if unknown.
+	// region staleness. Both are empty if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
 	// CompleteAge is the age up to which the node has all writes of the member, including those
@@ -183,9 +187,11 @@ type Peer struct {
 	Foreign bool `json:"foreign,omitempty"`
 	// MissingHere is the number of writes that the peer has and this node lacks, and MissingThere
 	// is the reverse. Both are nil if the peer does not send its status to this node.
-	MissingHere  *uint64  `json:"ahead"`
-	MissingThere *uint64  `json:"behind"`
-	Staleness    *float64 `json:"staleness_seconds"` // the peer's own staleness, as of its last status; nil if unknown
+	MissingHere  *uint64 `json:"ahead"`
+	MissingThere *uint64 `json:"behind"`
+	// Staleness and RegionStaleness are those of the peer's Freshness, as of its last status.
+	Staleness       *float64 `json:"staleness_seconds"`
+	RegionStaleness *float64 `json:"region_staleness_seconds"`
 }
 
 // A Link describes the data that this node sends to the peers in one other region.

@@ -61,7 +61,7 @@ func (c *Cluster) AwaitWritesOf(ctx context.Context, source *server.Server) erro
 // until it has heard from all regions. AwaitProfiles fails like Settle.
 func (c *Cluster) AwaitProfiles(ctx context.Context) error {
 	return c.await(ctx, "has not heard from all regions", func(v *kv.View) bool {
-		stale, known := v.ReadView.Staleness(v.Now)
+		stale, known := v.ReadView.RegionStaleness(v.Now)
 		return v.ReadView.CaughtUp() && known && stale <= profileStaleness
 	})
 }

@@ -159,6 +159,10 @@ func (w metricWriter) replication(s client.Status, v *kv.View) {
 	if f.Staleness != nil {
 		w.gauge("staleness_seconds", "Staleness that reads report, absent while it is unknown.", *f.Staleness, nil)
 	}
+	if f.RegionStaleness != nil {
+		w.gauge("region_staleness_seconds",
+			"Staleness with respect to writes acknowledged at level region or all, absent while it is unknown.", *f.RegionStaleness, nil)
+	}
 	if stable := v.ReadView.Stable; !stable.IsZero() {
 		w.gauge("stable_timestamp_age_seconds", "Age of the timestamp below which tombstones are collected, absent while it is unknown.",
 			seconds(time.Duration(v.Now.Wall-stable.Wall)), nil)

@@ -37,6 +37,13 @@ func (s *Server) WaitIsStuck(overdue bool) bool {
 	return overdue || lag > s.status.progress.Load().usualLag
 }
 
+// MemberIsSilent implements api.Backend.
+func (s *Server) MemberIsSilent() bool {
+	v := s.View()
+	defer v.Close()
+	return -v.Now.Ahead(v.ReadView.Resolved) > s.status.progress.Load().usualLag
+}
+
 // writeIsStuck is like WaitIsStuck, for a write that asks for the given level.
 func (s *Server) writeIsStuck(level node.Ack, overdue bool) bool {
 	switch {

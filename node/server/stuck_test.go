@@ -109,6 +109,27 @@ func TestWaitsForALostMemberLeaveRoomForLocalRequests(t *testing.T) {
 	}
 }
 
+// One silent member is enough to make reads with a limit on staleness wait in vain.
+func TestWaitsForASilentNeighborLeaveRoomForPlainReads(t *testing.T) {
+	testenv.LongOnly(t, "waits until a region has three grantors, and one has been lost for three seconds")
+	s := open(t, smallConfig(t))
+	awaitReady(t, open(t, config(t.TempDir(), s.PeerAddr())))
+	lost := open(t, config(t.TempDir(), s.PeerAddr()))
+	awaitReady(t, lost)
+	await(t, "three grantors", func() bool { return len(s.Status().Freshness.Grantors) == 3 })
+	keyRequest{method: "PUT"}.wantOK(t, s)
+	if err := lost.Close(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "only the member to count as stuck", func() bool { return s.MemberIsSilent() && !s.WaitIsStuck(false) })
+
+	keyRequest{method: "GET", header: "Hearsay-Max-Staleness: 1"}.crowd(t, s)
+	keyRequest{method: "GET"}.wantOK(t, s)
+	if n := s.Budget().Stats().Shed[budget.Cause{Token: budget.Everyone, Reason: budget.Refused}]; n > 0 {
+		t.Errorf("%d requests found no room, want the reads to yield before that", n)
+	}
+}
+
 // The progress of a peer that batches is normally many seconds old, even on a node that does not
 // batch itself.
 func TestWaitForAPeerThatBatchesIsNotStuck(t *testing.T) {

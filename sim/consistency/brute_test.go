@@ -206,7 +206,9 @@ func (b *brute) missesWriteOfRegion(r bruteOp) bool {
 }
 
 func (b *brute) isStalerThanStated(r bruteOp) bool {
-	promised := func(w bruteOp) bool { return replicated(w) && w.returned < r.invoked-int64(r.Staleness) }
+	promised := func(w bruteOp) bool {
+		return acked(w) && (!w.Local || !r.StalenessOfRegion) && w.returned < r.invoked-int64(r.Staleness)
+	}
 	return !r.write && r.Staleness > 0 && b.misses(r, promised)
 }
 

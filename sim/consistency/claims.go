@@ -8,13 +8,13 @@ import (
 // ResponseClaims checks the two guarantees that the response to a read can claim. If the response
 // claims RegionReadYourWrites, the read must see every write that its region acknowledged before
 // the read began. If the response states a staleness, HonestStaleness requires the read to be no
-// staler than that. Neither guarantee applies to writes that only one node had when they were
-// acknowledged.
+// staler than that. Writes that only one node had when they were acknowledged count only for the
+// staleness, and not if the client asked for the region staleness.
 func (x *Index) ResponseClaims() []Finding {
 	h := x.h
 	region := Finding{Property: RegionReadYourWrites}
 	honest := Finding{Property: HonestStaleness}
-	supersededBy := x.successors(func(w *operation) bool { return !w.Local })
+	owed := x.owedWrites()
 	newest := make([]uint32, len(h.regions.values)) // by region: the slot of the newest version that it has acknowledged
 	for key := range uint32(len(h.keys.values)) {
 		for r := range newest {
@@ -46,7 +46,7 @@ func (x *Index) ResponseClaims() []Finding {
 			// The guarantee does not hold if clocks exceed the maximum skew.
 			if h.ops[op].Staleness > 0 && len(x.o.SkewedNodes) == 0 {
 				honest.Checked++
-				by := supersededBy[slot]
+				by := owed.firstMissed(op)
 				claimed := h.ops[op].Staleness
 				stale := began - x.ackedAt(by)
 				if stale > claimed && x.addViolation(&honest, op, by, ackedBefore, nil) {

@@ -80,6 +80,7 @@ func (r *record) randomOperations(rng *rand.Rand, operations int) []consistency.
 		} else {
 			op.Region = rng.IntN(2) == 0
 			op.Staleness = time.Duration(rng.Int64N(12))
+			op.StalenessOfRegion = op.Staleness%2 == 0
 		}
 		ops = append(ops, op)
 	}

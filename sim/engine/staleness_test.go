@@ -8,9 +8,9 @@ import (
 	"hearsay/sim"
 )
 
-// Reads do not get staler while a node is down, although the resolved timestamps stand still until
-// that node is removed. That holds even if another node of its region restarts meanwhile, and
-// closes no timestamps because its clone check cannot finish.
+// The region staleness does not grow while a node is down, although the resolved timestamps stand
+// still until that node is removed. That holds even if another node of its region restarts
+// meanwhile, and closes no timestamps because its clone check cannot finish.
 func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 	const crashed, restarted = 4, 1 // two machines of one region
 	const gone = 6 * time.Second    // by then each region of two has a tiebreaker
@@ -28,7 +28,7 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 				if m.index == crashed {
 					continue
 				}
-				if stale, known := m.readView.Staleness(m.Clock()); !known {
+				if stale, known := m.readView.RegionStaleness(m.Clock()); !known {
 					t.Errorf("%d nodes, at %v: %s does not know its staleness", nodes, end, m.peer.ID)
 				} else if stale > 2500*time.Millisecond {
 					t.Errorf("%d nodes, at %v: %s has a staleness of %v, want at most 2.5s", nodes, end, m.peer.ID, stale)

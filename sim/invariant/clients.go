@@ -33,6 +33,8 @@ type clientWrite struct {
 	bookmark  store.Bookmark // the bookmark in the request
 	replySeen bool           // the session received the reply before giving up
 	farAhead  bool           // its timestamp is ahead of the true time by more than the maximum skew
+	// byDuplicate is set if one of two machines that ran as the same node acknowledged the write.
+	byDuplicate bool
 	// grantsAhead has an element for each grantor that knew a later set of lease holders than the
 	// writer when the write was made. The value is the set to which that grantor had last granted
 	// leases.
@@ -61,20 +63,20 @@ func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consisten
 }
 
 // noteClaims adds a read to the history together with the claims of its response: regional
-// consistency if region is true, and a maximum staleness if stale is not 0.
+// consistency if region is true, and a staleness.
 //
 // A response may legitimately miss a write, for example if the write was lost with a disk, but
 // package consistency does not know about such events. A claim is therefore recorded only if the
 // response misses a write that it was required to show. Most responses miss nothing and are not
 // recorded at all.
-func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale time.Duration) {
+func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale stalenessClaim) {
 	h := c.keyHistory(key)
 	shown := versionOf(e)
 	if e == nil {
 		shown = c.newestCollectable(h, m.ReadView().Stable)
 	}
 	own := regionKey{region: c.cfg.Topology.Home[m.Index()], key: h}
-	if stale == 0 && c.newestRegionAck[own].Compare(shown) <= 0 {
+	if stale.atMost == 0 && c.newestRegionAck[own].Compare(shown) <= 0 {
 		return // it claims nothing about the writes of other regions, however many of them it misses
 	}
 	op := c.readOp(m, h, e)
@@ -91,10 +93,14 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 			op.Region = required && !a.gone && c.answersForRegion(m)
 			region = false
 		}
-		if required && !a.duplicate && a.at < began-stale {
-			op.Staleness = stale
+		if required && !a.duplicate && a.at < began-stale.atMost {
+			op.Staleness = stale.atMost
 		}
 	}
+	if stale.atMost > 0 && !stale.ofRegion && c.missesAnyLevel(h, shown, began-stale.atMost) {
+		op.Staleness = stale.atMost
+	}
+	op.StalenessOfRegion = stale.ofRegion
 	if op.Region || op.Staleness > 0 {
 		c.clients.Add(op)
 	}

@@ -75,14 +75,15 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 			c.describe(a.Entry), c.describe(held))
 	}
 
-	stale, known := a.Claims.Staleness(a.Now)
 	now := c.cluster.Now()
-	var allowed time.Duration
-	if known {
-		allowed = now - c.claimedBefore(now, a.Now, stale)
+	for _, ofRegion := range []bool{true, false} {
+		claim := stalenessClaim{ofRegion: ofRegion}
+		if stale, known := a.Claims.StalenessOf(ofRegion, a.Now); known {
+			claim.atMost = now - c.claimedBefore(now, a.Now, stale)
+		}
+		c.noteClaims(m, a.Key, a.Entry, now, ofRegion && a.Claims.LeaseValid(a.Now), claim) // one of the two has the lease's claim
 	}
-	c.noteClaims(m, a.Key, a.Entry, now, a.Claims.LeaseValid(a.Now), allowed)
-	if known && a.CacheStatus != "HIT" && stale > c.cfg.PropagationBound {
+	if stale, known := a.Claims.RegionStaleness(a.Now); known && a.CacheStatus != "HIT" && stale > c.cfg.PropagationBound {
 		c.violated(sim.PropagationBound, m, "hides a write to %v, although the resulting staleness of %v exceeds the bound of %v",
 			a.Key, stale, c.cfg.PropagationBound)
 	}

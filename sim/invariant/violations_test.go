@@ -149,7 +149,7 @@ func TestViolationsOfHonestStaleness(t *testing.T) {
 			sessionWrites(c, duplicateMachine{m}, 0, excused)
 			sessionWrites(c, m, 1, successor(excused, "once"))
 			wait(c)
-			c.noteClaims(m, older.Key, older, c.cluster.Now(), false, time.Nanosecond)
+			c.noteClaims(m, older.Key, older, c.cluster.Now(), false, stalenessClaim{atMost: time.Nanosecond, ofRegion: true})
 		}},
 		{"a stale answer that lacks a stable value which has not expired", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := successor(firstEntry(t, m), "other")
@@ -159,11 +159,28 @@ func TestViolationsOfHonestStaleness(t *testing.T) {
 			c.keyHistory(e.Key).insert(idOf(e))
 			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
 			wait(c)
-			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, time.Nanosecond)
+			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, stalenessClaim{atMost: time.Nanosecond, ofRegion: true})
 		}},
 		{"a read view that lacks a write acknowledged before the time it states", func(t *testing.T, c *checker, m *harmedMachine) {
 			ackUnknownWrite(c, m, 0)
 			c.checkAckedThrough(m)
+		}},
+		{"a stated staleness that ignores a write of level local", func(t *testing.T, c *checker, m *harmedMachine) {
+			loseAcked(t, c, m)
+			c.regionAcks = nil
+			c.state[m.Index()].coveredAnyLevel = 0
+			c.checkStaleness(m, &sim.ClientRead{At: c.cluster.Now(), Now: m.Clock()})
+		}},
+		{"a stale answer that misses a write of level local", func(t *testing.T, c *checker, m *harmedMachine) {
+			e := firstEntry(t, m)
+			h := c.keyHistory(e.Key)
+			h.regionAcks = nil
+			for _, id := range h.versions {
+				c.writes[id.Version].Local = true
+			}
+			m.ReadView().Stable = clock.Timestamp{}
+			wait(c)
+			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, stalenessClaim{atMost: time.Nanosecond})
 		}},
 		{"a stated staleness that is too small", func(t *testing.T, c *checker, m *harmedMachine) {
 			ackUnknownWrite(c, m, c.cluster.Now()-time.Second)

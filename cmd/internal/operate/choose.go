@@ -98,7 +98,7 @@ func (c Choice) CheckCurrent() error {
 	switch f := c.status.Freshness; {
 	case !c.serves():
 		reason = errors.New("is " + c.status.NotReady)
-	case f.Staleness == nil || *f.Staleness-f.MaxSkew > f.PropagationBound:
+	case f.RegionStaleness == nil || *f.RegionStaleness-f.MaxSkew > f.PropagationBound:
 		reason = errors.New("may lack writes that are older than the propagation bound; see 'hearsay cluster status'")
 	default:
 		return nil

@@ -18,7 +18,7 @@ import (
 // healthy returns the status of a member of a cluster of a, b and c, which has 100 writes.
 func healthy(name string) client.Status {
 	s := client.Status{ID: store.NodeID("id-" + name), Name: name, ClusterID: "1", Vector: []client.Dot{{Node: "id-a", Seq: 100}}}
-	s.Freshness = client.Freshness{Staleness: new(1.0), PropagationBound: 60}
+	s.Freshness = client.Freshness{Staleness: new(1.0), RegionStaleness: new(1.0), PropagationBound: 60}
 	for _, member := range []string{"a", "b", "c"} {
 		s.Freshness.Members = append(s.Freshness.Members, client.Member{Name: member, CompleteAge: new(0.0)})
 	}
@@ -41,8 +41,11 @@ func TestChoose(t *testing.T) {
 		down    change = func(s *client.Status) { *s = client.Status{} }
 		behind  change = func(s *client.Status) { s.Vector[0].Seq = 2 }
 		joining change = func(s *client.Status) { s.NotReady = "not ready: joining" }
-		late    change = func(s *client.Status) { s.Freshness.Staleness = new(70.0) }
-		unsure  change = func(s *client.Status) { s.Freshness.Staleness = nil }
+		late    change = func(s *client.Status) { s.Freshness.Staleness, s.Freshness.RegionStaleness = new(70.0), new(70.0) }
+		unsure  change = func(s *client.Status) { s.Freshness.Staleness, s.Freshness.RegionStaleness = nil, nil }
+		waiting change = func(s *client.Status) { s.Freshness.Staleness = new(120.0) }
+		old     change = func(s *client.Status) { s.Freshness.RegionStaleness = nil }
+		oldLate change = func(s *client.Status) { s.Freshness.Staleness, s.Freshness.RegionStaleness = new(70.0), nil }
 		foreign change = func(s *client.Status) { s.ClusterID = "2" }
 		full    change = func(s *client.Status) {
 			s.NotReady = "not ready: its disk is full"
@@ -71,6 +74,9 @@ func TestChoose(t *testing.T) {
 		{name: "only a node that is not ready responds", nodes: []change{down, joining}, refusal: "b, is not ready: joining"},
 		{name: "all are beyond the bound", nodes: []change{late, late}, refusal: "propagation bound"},
 		{name: "none knows how stale it is", nodes: []change{unsure, unsure}, refusal: "propagation bound"},
+		{name: "a member has been silent for longer than the bound", nodes: []change{waiting, waiting}, want: 0},
+		{name: "nodes of release 0.1", nodes: []change{old, old}, want: 0},
+		{name: "nodes of release 0.1 beyond the bound", nodes: []change{oldLate, oldLate}, refusal: "propagation bound"},
 		{name: "two clusters", nodes: []change{fine, foreign}, refusal: "different clusters"},
 		{name: "the first has a full disk", nodes: []change{full, fine}, want: 1},
 		{name: "all disks are full", nodes: []change{full, full}, want: 0},

@@ -19,7 +19,8 @@ type Status struct {
 	Cluster          string       `json:"cluster"`
 	SeenBy           string       `json:"seen_by"` // the node's name
 	Epoch            uint64       `json:"epoch"`
-	Staleness        *float64     `json:"staleness_seconds"` // null if unknown
+	Staleness        *float64     `json:"staleness_seconds"`        // null if unknown
+	RegionStaleness  *float64     `json:"region_staleness_seconds"` // see client.Freshness
 	PropagationBound float64      `json:"bound_seconds"`
 	ExceededSince    time.Time    `json:"exceeded_since,omitzero"`
 	Nodes            []NodeStatus `json:"nodes"`    // ordered by region and name
@@ -43,6 +44,8 @@ type NodeStatus struct {
 	Missing     *uint64      `json:"behind"`               // writes that the SeenBy node has and this one lacks; null if unknown
 	CompleteAge *float64     `json:"complete_age_seconds"` // age up to which the SeenBy node has all writes of this one; null if unknown
 	Staleness   *float64     `json:"staleness_seconds"`    // null if unknown
+	// RegionStaleness is as in client.Freshness.
+	RegionStaleness *float64 `json:"region_staleness_seconds"`
 	// Removed is true if the node believes that it is a member, although a later epoch does not
 	// list it.
 	Removed bool `json:"removed"`
@@ -72,6 +75,7 @@ func newStatus(s client.Status) Status {
 		SeenBy:           s.Name,
 		Epoch:            f.Epoch,
 		Staleness:        f.Staleness,
+		RegionStaleness:  f.RegionStaleness,
 		PropagationBound: f.PropagationBound,
 		ExceededSince:    f.ExceededSince,
 		Nodes:            []NodeStatus{{ID: s.ID, Name: s.Name, Region: s.Region, Version: s.Version, Self: true, Connected: true}},
@@ -80,15 +84,16 @@ func newStatus(s client.Status) Status {
 	}
 	for _, p := range s.Peers {
 		c.Nodes = append(c.Nodes, NodeStatus{
-			ID:        p.ID,
-			Name:      p.Name,
-			Region:    p.Region,
-			Version:   p.Version,
-			Connected: p.Connected,
-			Foreign:   p.Foreign,
-			DialError: p.DialError,
-			Missing:   p.MissingThere,
-			Staleness: p.Staleness,
+			ID:              p.ID,
+			Name:            p.Name,
+			Region:          p.Region,
+			Version:         p.Version,
+			Connected:       p.Connected,
+			Foreign:         p.Foreign,
+			DialError:       p.DialError,
+			Missing:         p.MissingThere,
+			Staleness:       p.Staleness,
+			RegionStaleness: p.RegionStaleness,
 		})
 	}
 	for _, m := range f.Members {
@@ -123,6 +128,7 @@ func (c *Status) addOwn(own, first client.Status) {
 	}
 	n.Version = own.Version
 	n.Staleness = own.Freshness.Staleness
+	n.RegionStaleness = own.Freshness.RegionStaleness
 	n.Status = &own
 }
 

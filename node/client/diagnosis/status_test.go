@@ -28,7 +28,7 @@ func TestDrainedNodeIsNotLate(t *testing.T) {
 	for state, wantLate := range map[string]bool{"active": true, "removed": false} {
 		statuses := healthy("a", "b", "c")
 		statuses[2].State = state
-		statuses[2].Freshness.Staleness = new(70.0)
+		statuses[2].Freshness.RegionStaleness = new(70.0)
 		statuses[2].Freshness.ExceededSince = time.Unix(1, 0)
 		merged := MergeStatus(statuses)
 		if verdict, text := merged.timeliness(); (verdict == Late) != wantLate {

@@ -16,7 +16,7 @@ import (
 func healthy(names ...string) (all []client.Status) {
 	for _, name := range names {
 		s := client.Status{ID: store.NodeID(name), Name: name, Region: name[:1]}
-		s.Freshness = client.Freshness{Staleness: new(0.5), PropagationBound: 60}
+		s.Freshness = client.Freshness{Staleness: new(0.5), RegionStaleness: new(0.5), PropagationBound: 60}
 		for _, other := range names {
 			id := store.NodeID(other)
 			s.Freshness.Members = append(s.Freshness.Members, client.Member{ID: id, Name: other, Region: other[:1]})
@@ -123,9 +123,9 @@ func TestLineNamesTheTrouble(t *testing.T) {
 		s[1].Freshness.Members[2].Unreachable = new(9.0)
 	}
 	for want, change := range map[string]func(s []client.Status){
-		"3 of 3 nodes ready.":                                      func(s []client.Status) { s[0].Freshness.Staleness = new(5.0) },
-		"Writes may be delayed. 3 of 3 nodes ready.":               func(s []client.Status) { s[0].Freshness.Staleness = new(5.1) },
-		"Writes exceed the propagation bound. 3 of 3 nodes ready.": func(s []client.Status) { s[0].Freshness.Staleness = new(60.1) },
+		"3 of 3 nodes ready.":                                      func(s []client.Status) { s[0].Freshness.RegionStaleness = new(5.0) },
+		"Writes may be delayed. 3 of 3 nodes ready.":               func(s []client.Status) { s[0].Freshness.RegionStaleness = new(5.1) },
+		"Writes exceed the propagation bound. 3 of 3 nodes ready.": func(s []client.Status) { s[0].Freshness.RegionStaleness = new(60.1) },
 		"A node reports a problem. 3 of 3 nodes ready.":            func(s []client.Status) { s[1].Disk.Damaged = true },
 		"b is not ready. 2 of 3 nodes ready.":                      func(s []client.Status) { s[1].NotReady = "the disk is full" },
 		"2 of 2 nodes ready.":                                      func(s []client.Status) { s[0].State = "removed" },

@@ -24,7 +24,7 @@ const (
 )
 
 // DescribeBound says whether writes arrive within the propagation bound. It says that writes arrive
-// in time only if every node whose staleness is known confirms it.
+// in time only if every node whose region staleness is known confirms it.
 func (c Status) DescribeBound() string {
 	_, text := c.timeliness()
 	return text
@@ -39,8 +39,8 @@ func (c Status) timeliness() (Timeliness, string) {
 			continue
 		}
 		if n.Status == nil {
-			if n.Member && n.Staleness != nil { // second-hand, and up to an exchange interval old
-				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
+			if n.Member && n.RegionStaleness != nil { // second-hand, and up to an exchange interval old
+				worst = max(worst, *n.RegionStaleness-c.maxSkew-c.exchangeInterval)
 			}
 			continue
 		}
@@ -50,10 +50,10 @@ func (c Status) timeliness() (Timeliness, string) {
 			if first == nil || f.ExceededSince.Before(first.ExceededSince) {
 				first = f
 			}
-		case f.Staleness == nil:
+		case f.RegionStaleness == nil:
 			unknown = append(unknown, c.label(n))
 		default:
-			worst = max(worst, *f.Staleness-f.MaxSkew)
+			worst = max(worst, *f.RegionStaleness-f.MaxSkew)
 		}
 	}
 

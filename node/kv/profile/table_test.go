@@ -20,12 +20,13 @@ const self, near, far store.NodeID = "self", "near", "far"
 
 // A replica simulates the node that owns a table.
 type replica struct {
-	t     *testing.T
-	table *profile.Table
-	disk  *memstore.Store
-	view  node.ReadView
-	now   clock.Reading
-	lag   time.Duration // staleness of subsequent views
+	t      *testing.T
+	table  *profile.Table
+	disk   *memstore.Store
+	view   node.ReadView
+	now    clock.Reading
+	lag    time.Duration // staleness of subsequent views
+	silent bool          // a member is silent, so that only the region staleness stays at lag
 }
 
 func newReplica(t *testing.T, cfg profile.Config) *replica {
@@ -50,12 +51,16 @@ func (r *replica) wait(d time.Duration) {
 	r.now.Mono += d
 	entries, err := r.disk.Snapshot()
 	vector, vectorErr := r.disk.VersionVector()
-	resolved := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
+	ackedThrough := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
+	resolved := ackedThrough
+	if r.silent {
+		resolved = r.view.Resolved
+	}
 	r.view = node.ReadView{
 		Entries:      entries,
 		Vector:       vector,
 		Resolved:     resolved,
-		AckedThrough: resolved,
+		AckedThrough: ackedThrough,
 		Clock:        r.now,
 		Epoch: membership.Epoch{Members: []membership.Member{
 			{Node: far, Region: "there"},
@@ -545,4 +550,33 @@ func TestPeekAgreesWithAGetAndChangesNothing(t *testing.T) {
 	r.receive(far, 0, put("k", "new"))
 	r.wait(profile.MaxReplicationDelay)
 	r.want("k", "new") // neither from a cache nor beyond the quota
+}
+
+// A member is silent for two minutes, during which a value is cached. Then the member returns, and
+// its writes may be missing from that value although the node has them.
+func TestCachedReadKeepsBothFiguresOfStaleness(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.WorkersKV})
+	r.silent = true
+	r.wait(2 * time.Minute)
+	r.want("k", "")
+	r.silent = false
+	r.wait(10 * time.Second)
+
+	reader := r.reader()
+	view := r.view
+	r.get(reader, "k")
+	reader.Amend(&view)
+	stale, _ := view.Staleness(r.now)
+	ofRegion, _ := view.RegionStaleness(r.now)
+	if stale != 130*time.Second || ofRegion != 10*time.Second {
+		t.Errorf("the staleness is %v and the region staleness %v, want 2m10s and 10s", stale, ofRegion)
+	}
+}
+
+func TestWritesStayHiddenWhileAMemberIsSilent(t *testing.T) {
+	r := newReplica(t, profile.Config{Default: profile.Adversarial})
+	r.silent = true
+	r.wait(2 * time.Minute)
+	r.receive(far, 0, put("k", "new"))
+	r.want("k", "")
 }

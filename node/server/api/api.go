@@ -35,6 +35,8 @@ type Backend interface {
 	// WaitIsStuck reports whether a wait for a newer view is unlikely to succeed soon. overdue says
 	// that the client's recent waits have been unusually long.
 	WaitIsStuck(overdue bool) bool
+	// MemberIsSilent reports whether the node has lacked news of some member for longer than usual.
+	MemberIsSilent() bool
 	// Write submits ws and waits for their acknowledgements, which it returns in the same order. On
 	// error it returns the replies of the leading writes that succeeded. The node retains the data
 	// of ws, and takes ownership of their uploads even on error.

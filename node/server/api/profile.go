@@ -132,9 +132,11 @@ func (p *Profiles) admit(v *kv.View, ws []node.Write) error {
 }
 
 // describeReads updates the response headers to account for the stale entries that reader returned.
-func (f *Frontend) describeReads(h http.Header, v *kv.View, reader *profile.Reader) {
-	reader.Amend(v.ReadView)
-	setStaleness(h, v)
+func (f *Frontend) describeReads(h http.Header, r *http.Request, v *kv.View, reader *profile.Reader) {
+	claims := *v.ReadView // the bookmark still needs the original
+	reader.Amend(&claims)
+	ofRegion, _ := parseStalenessOf(r.Header) // AwaitView has validated it
+	setStaleness(h, &kv.View{ReadView: &claims, Now: v.Now}, ofRegion)
 	if reader.CacheStatus != "" {
 		h.Set(headerCacheStatus, reader.CacheStatus)
 	}

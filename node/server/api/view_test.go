@@ -90,6 +90,26 @@ func TestAwaitViewSetsStaleness(t *testing.T) {
 	}
 }
 
+func TestStalenessOfRegionIgnoresASilentMember(t *testing.T) {
+	b := changedView{Backend: newStale(t, time.Second), change: func(view *node.ReadView) { view.Resolved.Wall -= int64(time.Minute) }}
+	limit := []string{"Hearsay-Max-Staleness", "3", "Hearsay-Wait", "0"}
+	ofRegion := []string{"Hearsay-Staleness-Of", "region"}
+
+	if got := awaitView(t.Context(), b); got.err != nil || got.stated != "61.500" {
+		t.Errorf("a plain read states %q, %v, want 61.500", got.stated, got.err)
+	}
+	if reason := refusalReason(t, awaitView(t.Context(), b, limit...).err, 503); !strings.Contains(reason, "Hearsay-Staleness-Of: region") {
+		t.Errorf("a read with a limit is refused with %q, want advice about the header", reason)
+	}
+	for _, header := range [][]string{ofRegion, append(limit, ofRegion...)} {
+		if got := awaitView(t.Context(), b, header...); got.err != nil || got.stated != "1.500" {
+			t.Errorf("a read with %q states %q, %v, want 1.500", header, got.stated, got.err)
+		}
+	}
+	refusalReason(t, awaitView(t.Context(), b, append(ofRegion, "Hearsay-Max-Staleness", "1", "Hearsay-Wait", "0")...).err, 503)
+	refusalReason(t, awaitView(t.Context(), b, "Hearsay-Staleness-Of", "eu-west").err, 400)
+}
+
 func TestAwaitViewWaitsForAFreshView(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)

@@ -40,7 +40,7 @@ type Reading struct {
 	Stable *Timestamp `json:"stable,omitempty"` // every member has every write up to this timestamp
 	// Staleness is the bound that the node would state for a read; see node.ReadView.Staleness.
 	Staleness *Millis `json:"staleness,omitempty"`
-	// Heard has, for each node, the timestamp up to which this node has that node's acknowledged
+	// Heard has, for each node, the timestamp up to which this node has all of that node's
 	// writes, rounded down to a millisecond; see gossip.MemberProgress.
 	Heard []*Millis `json:"heard,omitempty"`
 }
@@ -360,8 +360,8 @@ func (in *inspector) heard(members []gossip.MemberProgress) []*Millis {
 	times := make([]Millis, len(in.nodes))
 	for _, m := range members {
 		i := in.cluster.Machine(m.Node).Index()
-		if !m.AckedThrough.IsZero() {
-			times[i] = Millis(math.Floor(float64(in.r.wall(m.AckedThrough.Wall))))
+		if !m.Complete.IsZero() {
+			times[i] = Millis(math.Floor(float64(in.r.wall(m.Complete.Wall))))
 			heard[i] = &times[i]
 		}
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"testing"
@@ -133,6 +134,7 @@ func testPropagationAlarm(t *testing.T, c *cluster) {
 	wantText(t, metrics,
 		"\nhearsay_propagation_bound_exceeded 1\n",
 		"\nhearsay_staleness_seconds ",
+		"\nhearsay_region_staleness_seconds ",
 		`hearsay_events_total{event="propagation_bound_exceeded"} 1`)
 
 	outside := clusterSeenBy(t, c, "us-east-1")
@@ -147,10 +149,10 @@ func testPropagationAlarm(t *testing.T, c *cluster) {
 	}
 }
 
-// Reads stay fresh while one node of a region is partitioned, because the others have every write
-// that the region has acknowledged. The partitioned node may still have writes at level local, and
-// an operator must see that before forgetting it.
-func TestCompleteUpToCountsLocalWrites(t *testing.T) {
+// The region staleness stays low while one node of a region is partitioned, because the others have
+// every write that the region has acknowledged. The partitioned node may still have writes at level
+// local. Readers must see that, and so must an operator before forgetting it.
+func TestStalenessCountsLocalWrites(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	for _, proc := range nodes {
@@ -158,13 +160,14 @@ func TestCompleteUpToCountsLocalWrites(t *testing.T) {
 	}
 	initProcesses(t, nodes...)
 	nodes[0].awaitStatus(t, "three grantors", func(s client.Status) bool { return len(s.Freshness.Grantors) == 3 })
+	nodes[2].kv(t, "put", "everywhere", "v", "--write", "all")
 	must(t, "chaos", "net.isolate", "a-3", "--for", "1h", "--admin", adminsOf(nodes...))
 	nodes[2].kv(t, "put", "only-here", "v", "--write", "local")
 	wrote := time.Now()
 
 	var since time.Duration
 	s := nodes[0].awaitStatus(t, "reads that are fresher than the write", func(s client.Status) bool {
-		fresh := s.Freshness.Staleness != nil && *s.Freshness.Staleness < since.Seconds()
+		fresh := s.Freshness.RegionStaleness != nil && *s.Freshness.RegionStaleness < since.Seconds()
 		if !fresh {
 			since = time.Since(wrote)
 		}
@@ -173,5 +176,22 @@ func TestCompleteUpToCountsLocalWrites(t *testing.T) {
 	merged := diagnosis.MergeStatus([]client.Status{s})
 	if age := harness.NodeIn(merged, "a-3").CompleteAge; age == nil || *age < since.Seconds() {
 		t.Errorf("the status is\n%+v\nbut a-1 lacks a write that a-3 made at least %v ago", merged, since)
+	}
+	for _, name := range []string{"a-1", "a-2"} {
+		if stale := harness.NodeIn(merged, name).Staleness; stale != nil && *stale < since.Seconds() {
+			t.Errorf("%s has a staleness of %v s, but lacks a write that a-3 made at least %v ago", name, *stale, since)
+		}
+	}
+
+	reader := client.New(nodes[0].API)
+	reader.MaxStaleness = since
+	reader.ReadWait = time.Millisecond
+	if e, err := reader.Get(t.Context(), "load", "everywhere"); !errors.Is(err, client.ErrUnavailable) {
+		t.Errorf("a read with a limit of %v: %+v, %v, want %v", since, e, err, client.ErrUnavailable)
+	}
+	reader.StalenessOfRegion = true
+	reader.ReadWait = longWait
+	if e, err := reader.Get(t.Context(), "load", "everywhere"); err != nil || e.Staleness > since+time.Millisecond {
+		t.Errorf("a read with a limit of %v on the region staleness: %+v, %v", since, e, err)
 	}
 }

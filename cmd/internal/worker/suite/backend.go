@@ -57,6 +57,7 @@ func (b *backend) View() *kv.View {
 func (*backend) Alive() error                 { return nil }
 func (*backend) ViewChanged() <-chan struct{} { return nil }
 func (*backend) WaitIsStuck(bool) bool        { return false }
+func (*backend) MemberIsSilent() bool         { return false }
 func (*backend) Flush()                       {}
 func (*backend) Identity() api.Identity       { return api.Identity{} }
 func (*backend) BookmarkKey() bookmark.Key    { return bookmarkKey }

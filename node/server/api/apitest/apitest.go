@@ -184,6 +184,9 @@ func (*Backend) Alive() error { return nil }
 // WaitIsStuck implements api.Backend.
 func (*Backend) WaitIsStuck(bool) bool { return false }
 
+// MemberIsSilent implements api.Backend.
+func (*Backend) MemberIsSilent() bool { return false }
+
 // BookmarkKey implements api.Backend.
 func (b *Backend) BookmarkKey() bookmark.Key { return bookmark.NewKey("c1", nil) }
 

@@ -94,6 +94,7 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   const flying = useArrivals(cluster, replicas, subject).filter(onMap);
   const isSilent =
     Object.keys(cluster.summary.cut_off).length > 0 ||
+    cluster.nodes.some((n) => n.condition === "down" || n.condition === "not connected") ||
     cluster.regions.some((r) => nodesOf(cluster, r).every(isFailing));
   const crowded = cluster.regions.length > roomy.regions;
   const hasRows = (region: string) => !crowded && nodesOf(cluster, region).length <= roomy.rows;
@@ -196,7 +197,7 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
               A striped value hides a newer one. The profile adds to the staleness.
             </p>
             <p class={isSilent ? "" : "idle"}>
-              Staleness grows everywhere, because a silent region may have new writes
+              Staleness grows everywhere, because a silent node may have new writes
               {has("lessons") && (
                 <>
                   : <a href="#no-news">lesson 11</a>
