@@ -59,9 +59,10 @@ func (n *net) form(names ...string) {
 	n.t.Helper()
 	n.meet(names...)
 	var members []membership.Member
+	since := clock.Timestamp{Wall: n.now.Wall}
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		id := store.NodeID(name)
-		members = append(members, membership.Member{Node: id, Region: regionOf(id), Since: clock.Timestamp{Wall: 1}})
+		members = append(members, membership.Member{Node: id, Region: regionOf(id), Since: since})
 	}
 	for _, s := range n.sites {
 		s.Membership().Bootstrap(members...)

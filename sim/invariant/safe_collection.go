@@ -83,16 +83,11 @@ func (c *checker) originCollected(o store.Origin, vector store.VersionVector, st
 func (c *checker) checkCollected(m sim.Machine) {
 	state := &c.state[m.Index()]
 	stable := m.ReadView().Stable
-	// The stable timestamp may come from a peer. It is then GCMinAge behind the clock of that peer,
-	// and other members have resolved it, so it is at most the maximum skew ahead of theirs.
-	peersLead := min(c.clockErrors.ahead-c.cfg.GCMinAge, c.cfg.MaxSkew)
 	for _, e := range state.collected {
 		if !c.isCollectable(e.Version, stable) {
 			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", c.describe(e), stable)
 		}
-		if at, expires := expiresAt(e); expires && at > c.cluster.Now()+max(state.clock.maxAhead, peersLead) {
-			c.violated(sim.Expiration, m, "collects %s, which expires only in %v", c.describe(e), at-c.cluster.Now())
-		}
+		c.checkExpiredInTrueTime(m, e)
 		for _, other := range c.cluster.Machines() {
 			member, isMember := c.epoch.Member(other.ID())
 			exempt := c.state[other.Index()].needsSnapshot || other.DiskInDoubt() || stable.Compare(member.Since) <= 0
