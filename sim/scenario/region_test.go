@@ -160,7 +160,9 @@ func TestRecoveryPoint(t *testing.T) {
 			faults: cutOff + "{at: 3s, for: 1s, do: proc.crash, on: a}, {at: 8s, for: 2s, do: proc.wipe, on: a}",
 		},
 		"a power cut takes what waits for a sync": {
-			store: "sync_interval: 200ms", write: "local", faults: "{at: 6s, for: 1s, do: proc.crash, on: all}", want: 0.11, tolerance: 0.1,
+			// There are two, because one may come just after a sync.
+			store: "sync_interval: 200ms", write: "local", want: 0.11, tolerance: 0.1,
+			faults: "{at: 6s, for: 1s, do: proc.crash, on: all}, {at: 16s, for: 1s, do: proc.crash, on: all}",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
