@@ -60,9 +60,11 @@ func (o *Options) firstRisk(node uint32, since int64) int64 {
 		return math.MinInt64 // the time of the removal is not known
 	}
 	first := int64(never)
-	for _, loss := range o.DiskLosses {
-		if loss.Node == node && loss.To >= since {
-			first = min(first, loss.From)
+	for _, losses := range [][]DiskLoss{o.DiskLosses, o.PossibleLosses} {
+		for _, loss := range losses {
+			if loss.Node == node && loss.To >= since {
+				first = min(first, loss.From)
+			}
 		}
 	}
 	for _, absence := range o.Absences {

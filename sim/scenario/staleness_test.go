@@ -42,17 +42,19 @@ assert: [{always: honest_staleness}]`)
 // Both figures hold when an isolated node takes writes, whether or not these survive.
 func TestStalenessIsHonestAboutLocalWrites(t *testing.T) {
 	for name, then := range map[string]string{
-		"the node returns":        "",
-		"the node loses its disk": "{at: 12s, for: 1s, do: proc.wipe, on: fra-1}",
-		"the node is forgotten":   "{at: 12s, do: member.forget, on: fra-1, by: fra-2}",
-		"the node crashes":        "{at: 12s, for: 1s, do: proc.crash, on: fra-1}",
+		"the node returns":         "",
+		"the node loses its disk":  "{at: 12s, for: 1s, do: proc.wipe, on: fra-1}",
+		"the node is forgotten":    "{at: 12s, do: member.forget, on: fra-1, by: fra-2}",
+		"its disk is rolled back":  "{at: 3s, for: 10s, do: proc.restore, on: fra-1}",
+		"a copy replaces its disk": "{at: 12s, for: 4s, do: proc.clone, on: fra-2}",
+		"the node crashes":         "{at: 12s, for: 1s, do: proc.crash, on: fra-1}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := mustHold(t, `
 scenario: v1
 name: local-writes
 time: {run: 40s}
-topology: {regions: [{id: fra, nodes: 3}, nyc]}
+topology: {regions: [{id: fra, nodes: 3}, {id: nyc, nodes: 2}]}
 store: {profile: workers-kv, sync_interval: 200ms}
 workload:
   - {write: local, keys: {count: 200}, mix: {get: 50%, put: 50%}}
