@@ -13,14 +13,15 @@ import (
 func checkPeerLag(t *testing.T, s *site, missingHere, missingThere uint64) {
 	t.Helper()
 	got := s.PeerLags()[0]
-	if got.AckedThrough.IsZero() {
-		t.Errorf("%s does not know AckedThrough of its peer", s.peer.ID)
+	if got.Resolved.IsZero() || got.AckedThrough.Compare(got.Resolved) < 0 {
+		t.Errorf("%s knows the timestamps %v and %v of its peer, want both, in order", s.peer.ID, got.Resolved, got.AckedThrough)
 	}
 	want := gossip.PeerLag{
 		Peer:         got.Peer,
 		Known:        true,
 		MissingHere:  missingHere,
 		MissingThere: missingThere,
+		Resolved:     got.Resolved,
 		AckedThrough: got.AckedThrough,
 	}
 	if got != want {
