@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,8 +54,14 @@ func TestReleases(t *testing.T) {
 		writeFixtures(t, filepath.Join("testdata", "releases", version.Number()+".zip"))
 	}
 	archives, err := filepath.Glob("testdata/releases/*.zip")
-	if err != nil || len(archives) == 0 {
-		t.Fatalf("no fixtures in testdata/releases: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The first was recorded some time before the release, and the second by its final commit.
+	for _, name := range []string{"0.1.0.zip", "0.1.0+0fef3807.zip"} {
+		if !slices.Contains(archives, filepath.Join("testdata", "releases", name)) {
+			t.Errorf("%s is missing, but the data of 0.1.0 must open in every later release", name)
+		}
 	}
 	for _, path := range archives {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".zip"), func(t *testing.T) {
