@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+
+	"hearsay/node/server/version"
 )
 
 // unitSetting returns the words of all lines of the systemd unit that set name.
@@ -108,4 +110,10 @@ func TestSweepRetriesAShardThatHasCrashed(t *testing.T) {
 	if actions[crashed] != "" || actions[invalidScenario] != "FailJob" {
 		t.Errorf("the actions by exit code are %v, want none for %d, and FailJob for %d", actions, crashed, invalidScenario)
 	}
+}
+
+// The chart's appVersion is the default tag of the image.
+func TestChartHasTheVersionOfTheProgram(t *testing.T) {
+	chart := readFile(t, "../../deploy/helm/Chart.yaml")
+	checkContains(t, chart, "\nversion: "+version.Number()+"\n", "\nappVersion: "+version.Number()+"\n")
 }
