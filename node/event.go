@@ -73,6 +73,8 @@ type (
 		Version store.Version
 		Seq     uint64
 		Delete  bool
+		// Original is set for the write of a restore; see store.Restoration.
+		Original store.Version `json:",omitzero"`
 	}
 	// WriteDeduplicated is emitted when a write is recognized by its Request as a retry of the
 	// key's current entry, so that nothing is written.

@@ -105,14 +105,14 @@ func TestUnreplicated(t *testing.T) {
 	if err := errors.Join(b.SetMeta("membership", hardState), b.Commit(true), b.Close()); err != nil {
 		t.Fatal(err)
 	}
-	unreplicated, err := node.Unreplicated(disk)
+	discards, err := node.ReadDiscards(disk)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for _, tt := range tests {
 		e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(7), Origin: tt.origin}, Seq: tt.seq}
-		if got := unreplicated(e); got != tt.unreplicated {
+		if _, got := discards.Save(e); got != tt.unreplicated {
 			t.Errorf("%s: unreplicated = %v, want %v", tt.name, got, tt.unreplicated)
 		}
 	}

@@ -75,8 +75,8 @@ func TestAbsentKeyIsInDoubtIfRestoredEntryHasNotArrived(t *testing.T) {
 // Peers could not decode an entry with such an original version, so it would block the node's log.
 func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
 	p := formedPair(t)
-	w := put("k", "old")
-	w.Condition = node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, nil).Condition(store.Version{Timestamp: timestamp(1)}, 1)
+	restore := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{Foreign: true}, nil)
+	w := restore.Write(node.SavedEntry{Entry: &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(1)}, Seq: 1}}, 0)
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{w}}})
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
 func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p := formedPair(t)
 	var lost []store.Key
-	restore := node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, func(k store.Key) { lost = append(lost, k) })
+	restore := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{Foreign: true}, func(k store.Key) { lost = append(lost, k) })
 	observe := func() bool { return restore.Observe(p.views["a"], p.disks["a"]) }
 	if restore.MayBegin(p.views["a"]) {
 		t.Error("the restore may begin before a has heard from b")
@@ -106,7 +106,8 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	writes := []node.Write{put("raced", "old"), put("later", "old")}
 	for i := range writes {
 		writes[i].Ack = node.AckLocal
-		writes[i].Condition = restore.Condition(store.Version{Timestamp: timestamp(1), Origin: origin("x")}, 1)
+		saved := &store.Entry{Version: store.Version{Timestamp: timestamp(1), Origin: origin("x")}, Seq: 1}
+		writes[i].Condition = restore.Write(node.SavedEntry{Entry: saved}, 0).Condition
 	}
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 3, Writes: writes}})
 	if err != nil || len(out.Replies) != 2 {
@@ -123,7 +124,7 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	}
 
 	// A second restore has made the same write, but will not find the logs.
-	withoutLogs := node.NewRestore(p.now, node.RestorePolicy{}, nil)
+	withoutLogs := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{}, nil)
 	withoutLogs.Wrote(out.Replies[0])
 
 	p.partitioned = false

@@ -16,20 +16,39 @@ import (
 // MaxRequestID is the maximum length of Write.Request, in bytes.
 const MaxRequestID = 64
 
+// These texts follow the ID in store.Entry.Request.
+const (
+	ttlMark      = " ttl="     // followed by the TTL in seconds
+	absoluteMark = " absolute" // only without an ID
+)
+
 // storedRequest returns the value of store.Entry.Request for w: its ID, followed by its TTL if it
 // has one. The TTL is stored because the entry's Expires alone cannot distinguish a retry from a
-// write with a different TTL.
+// write with a different TTL. A write without an ID marks only the rarer case; see hasTTL.
 func (w Write) storedRequest() string {
-	if w.Request == "" || w.TTL == 0 {
-		return w.Request
+	switch {
+	case w.Request != "" && w.TTL != 0:
+		return w.Request + ttlMark + strconv.FormatInt(w.TTL, 10)
+	case w.Request == "" && w.TTL == 0 && w.Expires != 0 && !w.Delete:
+		return absoluteMark
 	}
-	return w.Request + " ttl=" + strconv.FormatInt(w.TTL, 10)
+	return w.Request
+}
+
+// hasTTL reports whether the expiration time of e was computed from its node's clock.
+func hasTTL(e *store.Entry) bool {
+	return e.Expires != 0 && (e.Request == "" || strings.Contains(e.Request, ttlMark))
 }
 
 // retries reports whether old was written with the same request ID as w.
 func (w Write) retries(old *store.Entry) bool {
-	id, _, _ := strings.Cut(old.Request, " ")
-	return w.Request != "" && w.Request == id
+	return w.Request != "" && w.Request == RequestID(old)
+}
+
+// RequestID returns the Write.Request with which e was written.
+func RequestID(e *store.Entry) string {
+	id, _, _ := strings.Cut(e.Request, " ")
+	return id
 }
 
 // reusesRequest reports whether the current entry of w's key has the same request ID as w but

@@ -44,6 +44,7 @@ func TestChurnSeeds(t *testing.T) {
 		covered.add("a clock was outvoted", r.Stats.Count("clock_skew_detected") > 0)
 		covered.add("a node was fenced", r.Stats.Count("clock_ahead") > 0)
 		covered.add("a removal discarded a write", r.Stats.UnsharedWrites > 0)
+		covered.add("a node brought a discarded write back", r.Stats.ReturnedWrites > 0)
 		for _, situation := range removalSituations {
 			covered.add(situation, removals.reached[situation])
 		}

@@ -130,6 +130,15 @@ func (c CausalContext) trim() CausalContext {
 // summarizes reports whether v counts as known because it is at or below Through.
 func (c CausalContext) summarizes(v Version) bool { return v.Timestamp.Compare(c.Through) <= 0 }
 
+// Includes reports whether v certainly counts as known.
+func (c CausalContext) Includes(v Version) bool {
+	if c.summarizes(v) {
+		return true
+	}
+	i, ok := c.find(v.Origin)
+	return ok && v.Compare(c.Versions[i]) <= 0
+}
+
 // IsZero reports whether c is empty.
 func (c CausalContext) IsZero() bool {
 	return c.Through.IsZero() && c.MaybeThrough.IsZero() && len(c.Versions) == 0
@@ -147,10 +156,7 @@ func (c CausalContext) Equal(d CausalContext) bool {
 // is the resolved timestamp of this or an earlier writer, which knew v or a version that had
 // already replaced v. If v lost in a conflict, it lost to that version and not to e.
 func (e *Entry) Saw(v Version) (saw, sure bool) {
-	if v.Origin == e.Version.Origin || e.Context.summarizes(v) {
-		return true, true
-	}
-	if i, ok := e.Context.find(v.Origin); ok && v.Compare(e.Context.Versions[i]) <= 0 {
+	if v.Origin == e.Version.Origin || e.Context.Includes(v) {
 		return true, true
 	}
 	return false, v.Timestamp.Compare(e.Context.MaybeThrough) > 0

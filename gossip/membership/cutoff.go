@@ -99,6 +99,19 @@ func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool 
 	return removed && e.Removed[i].MaxTimestamp.Compare(stable) <= 0
 }
 
+// StableLimit lowers limit, the time up to which garbage is old enough to collect, for the members
+// that were removed after that time. Their discarded writes are all later than the result. A
+// restore of such a write can therefore tell a deleted key from one that never arrived.
+func (e *Epoch) StableLimit(limit clock.Timestamp) clock.Timestamp {
+	lowest := limit
+	for i := range e.Removed {
+		if r := &e.Removed[i]; r.MaxTimestamp.Compare(limit) > 0 {
+			lowest = clock.Earlier(lowest, r.Resolved)
+		}
+	}
+	return lowest
+}
+
 // recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
 // recomputes the surviving writes of members that were removed earlier, because a member that is
 // leaving now may be the only one that has some of them. It may lower their MaxTimestamp and

@@ -39,9 +39,12 @@ type Status struct {
 	Disk          Disk            `json:"disk"`
 	// RemovedBackups lists the backup files in the data directory. Each has the writes that only
 	// this node had when it was removed from the cluster.
-	RemovedBackups []string          `json:"removed,omitempty"`
-	Events         map[string]uint64 `json:"events"` // counts by name since the node started
-	Traffic        Traffic           `json:"traffic"`
+	RemovedBackups []string `json:"removed,omitempty"`
+	// ReturningBackups lists such files that the node has yet to merge by itself, because it was
+	// removed for its clock.
+	ReturningBackups []string          `json:"returning,omitempty"`
+	Events           map[string]uint64 `json:"events"` // counts by name since the node started
+	Traffic          Traffic           `json:"traffic"`
 }
 
 // Stopped is the Status.State of a node that no longer runs. Such a status has no version vector.

@@ -59,7 +59,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		State:    "live",
 		Bytes:    excerpt.Bytes,
 		Begins:   excerpt.Prefix,
-		Request:  e.Request,
+		Request:  node.RequestID(e),
 		Replaced: make([]client.Write, len(e.Context.Versions)),
 		Through:  formatTimestamp(e.Context.Through),
 		Doubtful: !e.Context.MaybeThrough.IsZero(),

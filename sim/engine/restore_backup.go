@@ -14,6 +14,7 @@ import (
 // restores simulates an operator who restores several backups, in random order, while clients keep
 // writing. It uses node.Restore, as a server does, but does not simulate the file format. Each
 // restored put gets a new, unique value, so that the checks can tell it from the original write.
+// The restores of returns.go keep the values, because clients expect to read those.
 type restores struct {
 	*env
 	faults *faultSchedule
@@ -22,12 +23,29 @@ type restores struct {
 
 	backups backups
 	running []*restoreRun // by machine; nil where no restore is in progress
+
+	returning [][]*returningFile // by machine, oldest first
+	returners []uint32           // the machines that have had such a file
+}
+
+func newRestores(e *env, faults *faultSchedule, keys *keyspace, writer *writer) *restores {
+	return &restores{
+		env: e, faults: faults, keys: keys, writer: writer,
+		running:   make([]*restoreRun, e.cfg.Nodes),
+		returning: make([][]*returningFile, e.cfg.Nodes),
+	}
+}
+
+// A backupFile is the content of a backup.
+type backupFile struct {
+	entries []node.SavedEntry
+	taken   int64 // the wall clock of the machine that took it
 }
 
 // backups stores the backup files of a run.
 type backups struct {
-	shelf    [][]*store.Entry // the latest backups of this cluster, including those of removed nodes
-	archived []sim.Replica    // for each removed node, the writes that only it had
+	shelf    []backupFile  // the latest backups of this cluster, including those of removed nodes
+	archived []sim.Replica // for each removed node, the writes that only it had
 }
 
 const (
@@ -42,32 +60,23 @@ const (
 
 // shelve adds a backup unless it is empty, and drops the oldest one if there are more than
 // maxShelved.
-func (b *backups) shelve(entries []*store.Entry) {
-	if len(entries) == 0 {
+func (b *backups) shelve(file backupFile) {
+	if len(file.entries) == 0 {
 		return
 	}
-	b.shelf = append(b.shelf, entries)
+	b.shelf = append(b.shelf, file)
 	if len(b.shelf) > maxShelved {
 		b.shelf = b.shelf[1:]
 	}
 }
 
-// archive stores the entries that only the removed node of a machine had.
-func (b *backups) archive(machine int, unique []*store.Entry) {
-	replica := sim.Replica{Machine: machine}
-	for _, e := range unique {
-		replica.Entries = append(replica.Entries, sim.Holding{Key: e.Key, Version: e.Version})
-	}
-	b.archived = append(b.archived, replica)
-	b.shelve(unique)
-}
-
-// A restoreJob is one backup that the operator wants to restore.
+// A restoreJob is one backup that is to be restored.
 type restoreJob struct {
-	id       uint64
-	policy   node.RestorePolicy
-	left     []*store.Entry // entries that have not been sent yet
-	invented bool           // the entries were not written in this cluster
+	backupFile // the entries that have not been sent yet
+	id         uint64
+	policy     node.RestorePolicy
+	invented   bool           // the entries were not written in this cluster
+	returns    *returningFile // nil if the operator restores the backup
 }
 
 // A restoreRun is a restore in progress at one machine.
@@ -77,6 +86,7 @@ type restoreRun struct {
 	next    []restoreJob // the restores that follow this one
 	began   int64        // the machine's wall clock
 	sending bool         // node.Restore.MayBegin has allowed the first batch
+	refused bool         // the node has rejected a write
 	pending int          // writes without a reply
 	written []*sim.ClientWrite
 	lost    []store.Key
@@ -84,28 +94,19 @@ type restoreRun struct {
 
 // takeBackup saves the entries of m.
 func (rs *restores) takeBackup(m *machine, _ *sim.Fault) {
-	if m.canAnswer() {
-		rs.backups.shelve(sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(rs.keys.all)+1)))
+	if !m.canAnswer() {
+		return
 	}
-}
-
-// archiveUnshared saves the writes that only the disk of m has, because its node was removed.
-func (rs *restores) archiveUnshared(m *machine) {
-	unshared := sim.Must(node.Unreplicated(m.disk))
-	var unique []*store.Entry
-	for _, key := range rs.keys.all {
-		if e, err := m.disk.Get(key); err == nil && unshared(e) {
-			unique = append(unique, e)
-		}
+	file := backupFile{taken: m.Clock().Wall}
+	for _, e := range sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(rs.keys.all)+1)) {
+		file.entries = append(file.entries, node.SavedEntry{Entry: e})
 	}
-	rs.backups.archive(m.index, unique)
-	rs.stats.DisksArchived++
-	rs.stats.UnsharedWrites += uint64(len(unique))
+	rs.backups.shelve(file)
 }
 
 // restoreBackups begins to restore some backups, unless m is down or busy with another restore.
 func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
-	if !m.running() || rs.running[m.index] != nil {
+	if !m.running() || m.readView == nil || rs.running[m.index] != nil {
 		return
 	}
 	random := rs.rand("backups to restore", f.ID, uint64(m.index))
@@ -122,13 +123,14 @@ func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
 func (rs *restores) chooseBackup(id uint64) restoreJob {
 	job := restoreJob{id: id, policy: node.RestorePolicy{Revive: sim.Happens(rs.rand("restore revives", id), 100)}}
 	if shelf := rs.backups.shelf; len(shelf) > 0 && sim.Happens(rs.rand("own backup", id), 333) {
-		job.left = shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
+		job.backupFile = shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
 		return job
 	}
 	job.invented = true
+	job.taken = sim.RunStart + int64(rs.now+time.Second)
 	job.policy.Foreign = sim.Happens(rs.rand("unrelated backup", id), 500)
 	for key := range uint64(min(rs.cfg.Keys, maxInventedKeys)) {
-		job.left = append(job.left, rs.inventEntry(id, key))
+		job.entries = append(job.entries, node.SavedEntry{Entry: rs.inventEntry(id, key)})
 	}
 	return job
 }
@@ -173,7 +175,7 @@ func (rs *restores) beginRestore(m *machine, jobs []restoreJob) {
 	}
 	now := m.Clock()
 	r := &restoreRun{restoreJob: jobs[0], next: jobs[1:], began: now.Wall}
-	r.Restore = node.NewRestore(now, r.policy, func(key store.Key) { r.lost = append(r.lost, key) })
+	r.Restore = node.NewRestore(now, m.readView, r.taken, r.policy, func(key store.Key) { r.lost = append(r.lost, key) })
 	rs.running[m.index] = r
 }
 
@@ -182,8 +184,14 @@ func (rs *restores) abandonRestore(m *machine) { rs.running[m.index] = nil }
 
 // continueRestore is called after each step of m. It sends the next batch, or ends the restore.
 func (rs *restores) continueRestore(m *machine) {
+	if m.readView == nil {
+		return
+	}
+	if rs.running[m.index] == nil {
+		rs.beginReturn(m)
+	}
 	r := rs.running[m.index]
-	if r == nil || r.pending > 0 || m.readView == nil {
+	if r == nil || r.pending > 0 {
 		return
 	}
 	m.flush()
@@ -193,19 +201,22 @@ func (rs *restores) continueRestore(m *machine) {
 	}
 
 	complete := r.Observe(m.readView, m.disk)
-	if rs.faults.healed { // clients have stopped, and so does the operator
-		r.left = nil
+	if rs.faults.healed && r.returns == nil { // clients have stopped, and so does the operator
+		r.entries = nil
 		r.next = nil
 	}
-	if len(r.left) == 0 && complete {
+	if len(r.entries) == 0 && complete {
 		if r.Err() == nil {
 			rs.stats.Restores++
 			rs.stats.LostToRestores += uint64(len(r.lost))
 			rs.observer.RestoreEnded(m, r.written, r.lost)
 		}
+		if r.returns != nil {
+			rs.endReturn(m, r)
+		}
 		rs.beginRestore(m, r.next)
 	}
-	for len(r.left) > 0 && r.pending < restoreBatch {
+	for len(r.entries) > 0 && r.pending < restoreBatch {
 		rs.writer.submit(m, rs.nextRestored(m, r))
 		r.pending++
 	}
@@ -213,25 +224,33 @@ func (rs *restores) continueRestore(m *machine) {
 
 // nextRestored removes the next entry from r, and returns the operation that restores it.
 func (rs *restores) nextRestored(m *machine, r *restoreRun) *operation {
-	e := r.left[0]
-	r.left = r.left[1:]
-	write := r.Write(e, m.Clock().Wall)
+	e := r.entries[0]
+	r.entries = r.entries[1:]
+	write := r.Write(e, m.readView.PassedAt(m.Clock()))
 	op := &operation{
 		kind:      consistency.Put,
 		machine:   m.index,
 		author:    rs.cfg.restoreClient(),
-		ordinal:   sim.Mix(r.id + uint64(len(r.left))),
+		ordinal:   sim.Mix(r.id + uint64(len(r.entries))),
 		key:       e.Key,
 		askedAt:   rs.now,
 		condition: write.Condition,
 		source: &sim.Source{
-			Version: e.Version,
-			Began:   r.began,
-			Revive:  r.policy.Foreign || r.policy.Revive,
+			Version:   e.Version,
+			Began:     r.began,
+			Taken:     r.taken,
+			Revive:    r.policy.Foreign || r.policy.Revive,
+			Discarded: e.Past != nil,
+			Returns:   r.returns != nil,
 		},
 	}
 	if write.Delete {
 		op.kind = consistency.Delete
+	} else if r.returns != nil {
+		write.Value = r.returns.values[e.Version]
+	}
+	if r.returns != nil {
+		op.returned = &write
 	}
 	if r.invented && e.Restored != nil {
 		op.source.Written = e.Restored.Original
@@ -244,8 +263,12 @@ func (rs *restores) restoreReplied(m *machine, p *pendingWrite, reply node.Reply
 	r := rs.running[m.index]
 	r.pending--
 	if reply.Err != nil {
-		r.left = nil
+		r.entries = nil
+		r.refused = true
 		return
+	}
+	if r.returns != nil && reply.Skip == node.SkipMaybeDeleted {
+		r.returns.stays = true
 	}
 	r.Wrote(reply)
 	if reply.Skip == node.NotSkipped {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/sim/consistency"
 	"hearsay/store"
 )
 
@@ -95,6 +96,12 @@ func (w *World) Replicas() []sim.Replica {
 		all = append(all, r)
 	}
 	return all
+}
+
+// Returns lists the machines that have had discarded writes to bring back, and in order those that
+// they have brought back.
+func (w *World) Returns() (machines []uint32, writes []consistency.Return) {
+	return w.clients.restores.returners, w.clients.history.returns
 }
 
 // Backups returns, for each removed node, the writes that only its backup file has.

@@ -1,7 +1,9 @@
 package invariant
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
@@ -24,19 +26,32 @@ import (
 type restoreHistory struct {
 	accepted map[store.Key][]store.Version    // all versions that nodes have assigned, even those that a crash undid
 	restored map[store.Version]*restoredWrite // the writes of restores
+	maxAhead time.Duration                    // how far the timestamps of correct clocks can be ahead of another such clock
+
+	// These are for returned_writes.go.
+	acceptances map[store.Version]acceptance
+	removals    map[store.NodeID]removal
+	restartedAt map[int]time.Duration // by machine: when it last started a node that had run before
 }
 
 // A restoredWrite is a write that a restore has made.
 type restoredWrite struct {
 	written store.Version // the client's write that it repeats
 	deletes bool
+	returns bool // see sim.Source.Returns
 	// vector and stable describe what its node had received.
 	vector store.VersionVector
 	stable clock.Timestamp
 }
 
 func newRestoreHistory() restoreHistory {
-	return restoreHistory{accepted: map[store.Key][]store.Version{}, restored: map[store.Version]*restoredWrite{}}
+	return restoreHistory{
+		accepted:    map[store.Key][]store.Version{},
+		restored:    map[store.Version]*restoredWrite{},
+		acceptances: map[store.Version]acceptance{},
+		removals:    map[store.NodeID]removal{},
+		restartedAt: map[int]time.Duration{},
+	}
 }
 
 // written returns the version of the client's write that v is or repeats.
@@ -47,17 +62,35 @@ func (h *restoreHistory) written(v store.Version) store.Version {
 	return v
 }
 
-// writtenIn returns the version of the client's write that an entry of a backup is or repeats.
+// writtenIn returns the version of the client's write that an entry of a backup is or repeats. That
+// write counts as made no later than the backup, unless it was discarded.
 func (h *restoreHistory) writtenIn(s *sim.Source) store.Version {
-	if s.Written != (store.Version{}) {
-		return s.Written
+	written := cmp.Or(s.Written, h.written(s.Version))
+	if latest := s.Taken + int64(h.maxAhead); !s.Discarded && written.Timestamp.Wall > latest {
+		written.Timestamp = clock.Timestamp{Wall: latest}
 	}
-	return h.written(s.Version)
+	return written
+}
+
+// isFromFuture reports whether s has only timestamps that no correct clock can have issued, and
+// says nothing else about its age.
+func (h *restoreHistory) isFromFuture(s *sim.Source) bool {
+	written := min(cmp.Or(s.Written, h.written(s.Version)).Timestamp.Wall, s.Version.Timestamp.Wall)
+	return !s.Discarded && written > min(s.Taken, s.Began)+int64(h.maxAhead)
 }
 
 // isLater reports whether the content of v is later than that of s. Timestamps decide, except that
 // a client's write is also later if the content of s already existed when the client wrote.
+// True time decides for a discarded write. An entry from the future can be compared only with
+// another such entry.
 func (h *restoreHistory) isLater(v store.Version, s *sim.Source) bool {
+	switch {
+	case s.Discarded:
+		return h.cameLater(v, s)
+	case h.isFromFuture(s):
+		isAheadToo := h.restored[v] != nil && h.written(v).Timestamp.Wall > s.Began
+		return !isAheadToo || h.written(v).Compare(h.writtenIn(s)) > 0
+	}
 	existed := v.Compare(s.Version) > 0 || v.Timestamp.Wall >= s.Began
 	return h.written(v).Compare(h.writtenIn(s)) > 0 || (h.restored[v] == nil && existed)
 }
@@ -107,13 +140,18 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	h := &c.restores
 	earlier := h.accepted[w.Key]
 	h.accepted[w.Key] = append(earlier, w.Version)
+	h.acceptances[w.Version] = acceptance{order: len(h.acceptances) + 1, at: c.cluster.Now(), machine: m.Index(), replaced: w.Shown}
 	if w.Source == nil {
 		return
+	}
+	if w.Source.Returns {
+		c.checkReturned(m, w)
 	}
 	written := h.writtenIn(w.Source)
 	h.restored[w.Version] = &restoredWrite{
 		written: written,
 		deletes: w.Delete,
+		returns: w.Source.Returns,
 		vector:  covered.Clone(),
 		stable:  c.state[m.Index()].stable,
 	}
@@ -125,7 +163,8 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 		// Once the cluster may have forgotten a deletion, the operator can revive the key, and
 		// deleting it again is harmless. Nor does the cluster remember that a restored deletion
 		// came from the future.
-		excusedIfForgotten := w.Source.Revive || w.Delete || v.Compare(written) < 0
+		hasTrustedTime := !w.Source.Discarded && !h.isFromFuture(w.Source)
+		excusedIfForgotten := w.Source.Revive || w.Delete || (hasTrustedTime && v.Compare(written) < 0)
 		if (excusedIfForgotten && c.isForgotten(w.Key, v)) || c.wasOverruled(v, w) {
 			continue
 		}
@@ -143,9 +182,15 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Skip) {
 	h := &c.restores
 	written := h.writtenIn(w.Source)
+	c.settleDebt(m, w)
 	if why == node.SkipMaybeDeleted {
 		stable := savedState(m).Progress.Stable
 		belowStable := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
+		if w.Source.Discarded {
+			belowStable = !stable.IsZero() && c.mayHaveForgottenSince(w.Source)
+		} else if h.isFromFuture(w.Source) {
+			belowStable = !stable.IsZero()
+		}
 		held := entryOf(m.Disk(), w.Key)
 		hasValue := held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0
 		if !belowStable || w.Source.Revive || hasValue {
@@ -160,7 +205,11 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 		id := history.id(v)
 		discarded := id.seq > 0 && c.isDiscarded(id)
 		stillCounts := v == w.Shown || v.Origin.Node == m.ID() || c.isForgotten(w.Key, v)
-		return (!discarded || stillCounts) && (h.written(v) == written || h.isLater(v, w.Source))
+		wins := h.isLater(v, w.Source)
+		if w.Source.Discarded { // a concurrent write wins too, even if it came first
+			wins = !c.hadReplaced(w.Key, w.Source.Version, v)
+		}
+		return (!discarded || stillCounts) && (h.written(v) == written || wins)
 	}
 	if !slices.ContainsFunc(h.accepted[w.Key], justifies) {
 		c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although the cluster has had no later write",
@@ -175,14 +224,21 @@ func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost [
 		if m.ReadView().Resolved.Compare(w.Version.Timestamp) < 0 {
 			c.violated(sim.ConflictsReported, m, "ends a restore while writes before %v of %v may be in flight", w.Version, w.Key)
 		}
-		if versionOf(shows(m, w.Key)) != w.Version || slices.Contains(lost, w.Key) {
+		if versionOf(shows(m, w.Key)) != w.Version {
 			continue
 		}
 		for _, v := range c.keyHistory(w.Key).versions {
 			inFlight := v.Compare(w.Version) < 0 && !c.hadReceived(w.Version, w.Key, v.Version) && c.coveredBy(m, v.Origin, v.seq)
-			if inFlight && !c.isDiscarded(v) && c.restores.isLater(v.Version, w.Source) {
+			if !inFlight || c.isDiscarded(v) || !c.restores.isLater(v.Version, w.Source) {
+				continue
+			}
+			if !slices.Contains(lost, w.Key) {
 				c.violated(sim.ConflictsReported, m, "ends a restore without listing %v, whose write %v lost to it", w.Key, v.Version)
 			}
+			if w.Source.Returns {
+				c.stats.ReturnedOverInFlight++
+			}
+			break
 		}
 	}
 }

@@ -344,7 +344,7 @@ func (c clockCase) test(t *testing.T) {
 		requests[n]++
 		problem := c.judgeResponse(op, n, at)
 		if problem == "" && op.Kind == consistency.Put && op.Outcome == consistency.OK && fates.puts[op.Key] == 1 {
-			problem = c.judgeFate(op.Version, n, at, fates)
+			problem = c.judgeFate(op, n, at, fates)
 		}
 		if problem != "" {
 			t.Fatalf("the %v at %s at %v %s\n%s", op.Kind, n, at.Round(time.Millisecond), problem, c.scenario())
@@ -382,16 +382,18 @@ func (c clockCase) judgeResponse(op consistency.Op, n string, at time.Duration) 
 	return ""
 }
 
-// judgeFate says what is wrong with the fate of the acknowledged write v, or returns "".
-func (c clockCase) judgeFate(v store.Version, n string, at time.Duration, fates writeFates) string {
+// judgeFate says what is wrong with the fate of the acknowledged put op, which is the only one
+// to its key, or returns "".
+func (c clockCase) judgeFate(op consistency.Op, n string, at time.Duration, fates writeFates) string {
+	v := op.Version
 	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - clockWarmup - at
 	switch {
 	case string(v.Origin.Node) != n && !c.isRemovable(n):
 		return "shows that the node was removed"
 	case ahead > noticedError && !c.isMisled(n):
 		return fmt.Sprintf("has a timestamp that is %v ahead", ahead)
-	case !fates.kept[v] && c.isRemovable(n) && ahead > longestWait:
-		return ""
+	case !fates.kept[v] && c.isRemovable(n) && ahead > longestWait && fates.hasValue[op.Key]:
+		return "" // its node has brought it back under a new version
 	case !fates.kept[v]:
 		return "is lost"
 	}
@@ -409,6 +411,7 @@ func (c clockCase) judgeFate(v store.Version, n string, at time.Duration, fates 
 type writeFates struct {
 	puts     map[string]int // by key
 	kept     map[store.Version]bool
+	hasValue map[string]bool // by key, at the end
 	arrivals map[delivery]time.Duration
 }
 
@@ -418,7 +421,10 @@ type delivery struct {
 }
 
 func fatesOf(r *scenario.Run) writeFates {
-	fates := writeFates{puts: map[string]int{}, kept: map[store.Version]bool{}, arrivals: map[delivery]time.Duration{}}
+	fates := writeFates{
+		puts: map[string]int{}, kept: map[store.Version]bool{}, hasValue: map[string]bool{},
+		arrivals: map[delivery]time.Duration{},
+	}
 	for _, op := range r.History.Ops() {
 		if op.Kind == consistency.Put {
 			fates.puts[op.Key]++
@@ -426,6 +432,7 @@ func fatesOf(r *scenario.Run) writeFates {
 	}
 	for held := range r.History.FinalVersions() {
 		fates.kept[held.Version] = true
+		fates.hasValue[held.Key] = true
 	}
 	for applied := range r.History.Applied() {
 		if !r.Result.Finished {

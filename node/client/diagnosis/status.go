@@ -264,6 +264,9 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	for _, r := range s.ClockRejected {
 		all = append(all, r.String())
 	}
+	for _, file := range s.ReturningBackups {
+		all = append(all, "was removed for its clock, and brings back the writes in "+file+" by itself once it reaches all members")
+	}
 	for _, file := range s.RemovedBackups {
 		all = append(all, "was removed and has rejoined as a new member; writes that no other node had are in "+
 			file+", and 'hearsay cluster restore "+file+" --dry-run' shows what they would replace")

@@ -54,7 +54,7 @@ type Header struct {
 	// DeletionsSince is the stable timestamp of that node. The backup lacks the keys that were
 	// deleted or expired up to then. It is zero if none are missing.
 	DeletionsSince time.Time `json:"deletions_since,omitzero"`
-	// Partial is set if the backup has only some of the keys; see SaveOnly.
+	// Partial is set if the backup has only some of the keys; see SaveDiscarded.
 	Partial bool `json:"partial,omitempty"`
 }
 
@@ -66,13 +66,12 @@ func (h *Header) isRelated(view *node.ReadView) bool {
 	return h.Identity == 0 || epoch.Continues(h.Identity) || slices.ContainsFunc(h.Replaces, epoch.Continues)
 }
 
-// latestWrite returns the highest timestamp that a correct clock can have given to an entry of the
-// backup. An entry with a higher one must not win over the writes that clients have made since.
-func (h *Header) latestWrite(maxSkew time.Duration) clock.Timestamp {
+// takenAt returns Taken in nanoseconds since the Unix epoch, or the end of time if it is unknown.
+func (h *Header) takenAt() int64 {
 	if h.Taken.IsZero() {
-		return clock.Timestamp{Wall: math.MaxInt64}
+		return math.MaxInt64
 	}
-	return clock.Timestamp{Wall: max(0, h.Taken.Add(2*maxSkew).UnixNano())}
+	return max(0, h.Taken.UnixNano())
 }
 
 // An Entry describes the latest write of a key. In the stream it is followed by its value.
@@ -88,13 +87,15 @@ type Entry struct {
 	// Original is the version with which a client wrote the content, if the entry was restored from
 	// an earlier backup. Otherwise it is nil.
 	Original *store.Version `json:"original,omitempty"`
+	// Past is set if the cluster has discarded the write, when it removed the writer.
+	Past *node.Past `json:"past,omitempty"`
 }
 
 // Key returns the key of e.
 func (e *Entry) Key() store.Key { return store.Key{Namespace: e.Namespace, Name: string(e.Name)} }
 
 // describe returns the Entry for e.
-func describe(e *store.Entry) Entry {
+func describe(e node.SavedEntry) Entry {
 	described := Entry{
 		Namespace: e.Key.Namespace,
 		Name:      []byte(e.Key.Name),
@@ -104,6 +105,7 @@ func describe(e *store.Entry) Entry {
 		Version:   e.Version,
 		Seq:       e.Seq,
 		Size:      e.ValueSize(),
+		Past:      e.Past,
 	}
 	if e.Restored != nil {
 		described.Original = &e.Restored.Original
@@ -111,9 +113,8 @@ func describe(e *store.Entry) Entry {
 	return described
 }
 
-// stored is the inverse of describe. The result has no value, and counts as written no later than
-// latest; see Header.latestWrite.
-func (e *Entry) stored(latest clock.Timestamp) *store.Entry {
+// saved is the inverse of describe. The result has no value.
+func (e *Entry) saved() node.SavedEntry {
 	stored := &store.Entry{
 		Key:       e.Key(),
 		Metadata:  e.Metadata,
@@ -125,10 +126,7 @@ func (e *Entry) stored(latest clock.Timestamp) *store.Entry {
 	if e.Original != nil {
 		stored.Restored = &store.Restoration{Original: *e.Original}
 	}
-	if original := stored.Original(); original.Timestamp.Compare(latest) > 0 {
-		stored.Restored = &store.Restoration{Original: store.Version{Timestamp: latest, Origin: original.Origin}}
-	}
-	return stored
+	return node.SavedEntry{Entry: stored, Past: e.Past}
 }
 
 func (e *Entry) validate() error {

@@ -24,9 +24,7 @@
 // stable timestamp, where replication no longer delivers it. The new entry stores the original
 // version too (see store.Restoration), and so do its later backups. A restore compares original
 // versions, so the latest write or deletion in a set of backups wins in any order. An entry that
-// has expired is restored as a deletion. An entry counts as written no later than its backup was
-// taken, plus twice the maximum skew, so that a wrong clock cannot make it win over later writes.
-// The outcome for each key depends on what the node has:
+// has expired is restored as a deletion. The outcome for each key depends on what the node has:
 //
 //	The node has                                          The restore
 //	an earlier write or deletion                          writes the key
@@ -37,6 +35,11 @@
 //	nothing, and the cluster once had the write           skips and lists it
 //	nothing, and the cluster may never have had it        lists it and fails
 //	a deleted namespace                                   skips it
+//
+// Some timestamps cannot be trusted. The discarded write of a removed node has a node.Past instead,
+// and only the versions in that count as earlier. An entry that is later than its backup or the
+// restore, by more than twice the maximum skew, has an empty Past. [Return] is the merge with which
+// a node that was removed for its clock brings its writes back.
 //
 // The Revive option writes the keys that the cluster may never have had. This case arises with the
 // backup of a removed node, whose writes were discarded: a later deletion of the key may already
@@ -50,9 +53,9 @@
 //
 // The node makes the decision in the step that would accept the write (see node.Condition), but a
 // write that is in flight from another node can still lose to the restore. To keep that window
-// small, the restore first waits until its node has every write that was acknowledged at level
-// region before it began. At the end it waits until the resolved timestamp has passed its own
-// writes. It fails if either wait times out or if any write lost, and reports the affected keys.
+// small, the restore first waits until its node has every write that was acknowledged before it
+// began. At the end it waits until the resolved timestamp has passed its own writes. It fails if
+// either wait times out or if any write lost, and reports the affected keys.
 //
 // # Namespaces
 //

@@ -152,10 +152,10 @@ func (u *undoer) undoEntry(e *Entry) error {
 	u.previous = name
 
 	v := u.to.View()
-	wall := v.Wall()
+	passed := v.ReadView.PassedAt(v.Now)
 	v.Close()
 	key := store.Key{Namespace: u.target, Name: name}
-	if !e.stored(u.latestWrite).Live(wall) {
+	if !e.saved().Live(passed) {
 		u.report.Expired.Add(u.keyRef(key))
 		return nil
 	}

@@ -40,7 +40,11 @@ const (
 func (a *Arrivals) Observed(e node.Event) {
 	if w, ok := e.(node.WriteAccepted); ok {
 		a.Arrived(node.Arrival{Key: w.Key, Version: w.Version, Seq: w.Seq, Tombstone: w.Delete})
-		a.step[len(a.step)-1].Own = true
+		own := &a.step[len(a.step)-1]
+		own.Own = true
+		if w.Original != (store.Version{}) {
+			own.Original = w.Original.String()
+		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -111,6 +111,13 @@ func (b *Backend) Advance(d time.Duration) {
 	b.advance(d)
 }
 
+// StepClock moves only the wall clock, as a wrong time server would.
+func (b *Backend) StepClock(d time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.now.Wall += int64(d)
+}
+
 func (b *Backend) advance(d time.Duration) {
 	b.now.Wall += int64(d)
 	b.now.Mono += d
