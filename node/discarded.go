@@ -78,10 +78,7 @@ func (d *Discards) Save(e *store.Entry) (saved SavedEntry, discarded bool) {
 		return SavedEntry{Entry: e}, false
 	}
 
-	// No member can have resolved a timestamp that the writer closed after a write which they all
-	// lack, and they ignore closed timestamps from the future.
-	removal, _ := d.epoch.WasRemoved(e.Version.Origin.Node)
-	past := &Past{Seen: store.CausalContext{}.WithEntry(e), After: clock.Later(e.Context.Through, removal.Resolved)}
+	past := &Past{Seen: store.CausalContext{}.WithEntry(e), After: clock.Later(e.Context.Through, discardedAfter(&d.epoch, e))}
 
 	corrected := *e
 	if hasTTL(e) {
@@ -91,4 +88,15 @@ func (d *Discards) Save(e *store.Entry) (saved SavedEntry, discarded bool) {
 		corrected.Expires = max(1, e.Expires-int64(ahead.Round(time.Second)/time.Second))
 	}
 	return SavedEntry{Entry: &corrected, Past: past}, true
+}
+
+// discardedAfter returns a time that had passed when e was written, if epoch has discarded e, and
+// otherwise zero. No member can have resolved a timestamp that the writer closed after a write
+// which they all lack, and they ignore closed timestamps from the future.
+func discardedAfter(epoch *membership.Epoch, e *store.Entry) clock.Timestamp {
+	if !epoch.IsDiscarded(e.Version.Origin, e.Seq) {
+		return clock.Timestamp{}
+	}
+	removal, _ := epoch.WasRemoved(e.Version.Origin.Node)
+	return removal.Resolved
 }

@@ -24,7 +24,7 @@ type restores struct {
 	backups backups
 	running []*restoreRun // by machine; nil where no restore is in progress
 
-	returning [][]*returningFile // by machine, oldest first
+	returning [][]*returningFile // by machine, newest first
 	returners []uint32           // the machines that have had such a file
 }
 

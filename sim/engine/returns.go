@@ -55,7 +55,7 @@ func (rs *restores) archiveUnshared(m *machine) {
 
 	files := rs.returningFiles(m)
 	if discards.ForClock && len(file.entries) > 0 {
-		files = append(files, file)
+		files = slices.Insert(files, 0, file)
 		rs.returners = append(rs.returners, uint32(m.index))
 	} else {
 		rs.backups.shelve(file.backupFile)

@@ -207,7 +207,7 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 		stillCounts := v == w.Shown || v.Origin.Node == m.ID() || c.isForgotten(w.Key, v)
 		wins := h.isLater(v, w.Source)
 		if w.Source.Discarded { // a concurrent write wins too, even if it came first
-			wins = !c.hadReplaced(w.Key, w.Source.Version, v)
+			wins = !c.hadReplaced(w.Key, w.Source.Version, v) && !h.returnedOutOfOrder(v, w.Source)
 		}
 		return (!discarded || stillCounts) && (h.written(v) == written || wins)
 	}

@@ -112,6 +112,17 @@ func (c *checker) hadReplaced(key store.Key, w, v store.Version) bool {
 	}
 }
 
+// returnedOutOfOrder reports whether v brought back a write of an earlier node of the same machine,
+// although the write of s had been made by then.
+func (h *restoreHistory) returnedOutOfOrder(v store.Version, s *sim.Source) bool {
+	if r := h.restored[v]; r == nil || !r.returns || !s.Returns {
+		return false
+	}
+	earlier, later, returned := h.acceptances[h.written(v)], h.acceptances[s.Version], h.acceptances[v]
+	sameMachine := earlier.machine == later.machine && returned.machine == later.machine
+	return sameMachine && earlier.order < later.order && later.order < returned.order
+}
+
 // mayHaveForgottenSince reports whether the cluster may have garbage collected a deletion that
 // followed the discarded write of s. It must not do so within GCMinAge of the writer's removal.
 func (c *checker) mayHaveForgottenSince(s *sim.Source) bool {

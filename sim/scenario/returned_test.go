@@ -35,6 +35,10 @@ func TestNodeRemovedForItsClockBringsItsWritesBack(t *testing.T) {
 			faults: ahead + `, {at: 9s, for: 2s, do: proc.crash, on: b}`,
 		},
 		{
+			name: "the clock goes wrong again before the merge", regions: two, run: "45s",
+			faults: ahead + `, {at: 13s, for: 8s, do: disk.full, on: b}, {at: 20s, for: 9s, do: clock.step, on: b, by: 2h}`,
+		},
+		{
 			name: "a region is removed as a whole", regions: five, run: "55s", checksExpiration: true,
 			faults: cut + `, {at: 22s, for: 5s, do: clock.step, on: b, by: 1h}`,
 		},

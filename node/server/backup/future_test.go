@@ -3,6 +3,7 @@ package backup_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"testing"
 	"time"
@@ -117,4 +118,21 @@ func TestRestoreUnderAClockThatIsAheadKeepsValuesThatExpire(t *testing.T) {
 			t.Errorf("%s = %+v, want the value written", name, got)
 		}
 	}
+}
+
+func TestReturnOfADamagedFileChangesNothing(t *testing.T) {
+	b := newTarget(t)
+	ns := b.create(t, "n")
+	keys := []string{"k"}
+	for i := range 1000 { // more than one batch
+		keys = append(keys, fmt.Sprint("more-", i))
+	}
+	past := &node.Past{After: clock.Timestamp{Wall: b.wall()}}
+	file := b.fromAhead(t, ns, time.Unix(0, b.wall()), map[string]*node.Past{"k": past}, keys...)
+
+	err := backup.Return(t.Context(), bytes.NewReader(file[:len(file)-100]), b, api.NewUploads(b.Staging()), func(client.RestoreReport) {})
+	if !errors.Is(err, backup.ErrDamaged) {
+		t.Errorf("Return = %v, want ErrDamaged", err)
+	}
+	b.wantValueOfK(t, ns, "")
 }

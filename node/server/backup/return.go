@@ -22,6 +22,9 @@ const notReadyPause = 200 * time.Millisecond
 // If the result is nil, every write of the file is in the cluster, or has lost to another write. It
 // is safe to repeat a call that ctx has ended.
 func Return(ctx context.Context, file io.ReadSeeker, to Target, uploads *api.Uploads, merged func(client.RestoreReport)) error {
+	if _, _, err := Check(file); err != nil {
+		return err
+	}
 	// Whatever is wrong with one key must not keep the others from returning.
 	ret := returner{ctx: ctx, file: file, to: to, uploads: uploads, merged: merged}
 	othersLeft, ownErr := ret.mergeWhenReady(true)
@@ -50,7 +53,7 @@ func (ret *returner) mergeWhenReady(onlyOwn bool) (othersLeft bool, err error) {
 	var overwrote error
 	for {
 		r, err := ret.merge(onlyOwn)
-		if entriesHandled(&r.report) > 0 {
+		if entriesHandled(&r.report) > 0 || len(r.report.Notes.Lines()) > 0 {
 			ret.merged(r.report)
 		}
 		if !errors.Is(err, node.ErrNotReady) {
@@ -81,6 +84,7 @@ func (ret *returner) merge(onlyOwn bool) (*restorer, error) {
 		return r, err
 	}
 	r.Wait = math.MaxInt64
+	r.sharesNamespaces = true
 	if onlyOwn {
 		r.writer = r.in.Header().Node
 	}
