@@ -14,7 +14,9 @@ import (
 // restores simulates an operator who restores several backups, in random order, while clients keep
 // writing. It uses node.Restore, as a server does, but does not simulate the file format. Each
 // restored put gets a new, unique value, so that the checks can tell it from the original write.
-// The restores of returns.go keep the values, because clients expect to read those.
+//
+// It also merges the files of nodes that were removed for their clocks. Those writes keep their
+// values, because clients expect to read them.
 type restores struct {
 	*env
 	faults *faultSchedule
@@ -23,33 +25,17 @@ type restores struct {
 
 	backups backups
 	running []*restoreRun // by machine; nil where no restore is in progress
-
-	returning [][]*returningFile // by machine, newest first
-	returners []uint32           // the machines that have had such a file
 }
 
 func newRestores(e *env, faults *faultSchedule, keys *keyspace, writer *writer) *restores {
 	return &restores{
 		env: e, faults: faults, keys: keys, writer: writer,
-		running:   make([]*restoreRun, e.cfg.Nodes),
-		returning: make([][]*returningFile, e.cfg.Nodes),
+		running: make([]*restoreRun, e.cfg.Nodes),
+		backups: backups{returning: make([][]*returningFile, e.cfg.Nodes)},
 	}
 }
 
-// A backupFile is the content of a backup.
-type backupFile struct {
-	entries []node.SavedEntry
-	taken   int64 // the wall clock of the machine that took it
-}
-
-// backups stores the backup files of a run.
-type backups struct {
-	shelf    []backupFile  // the latest backups of this cluster, including those of removed nodes
-	archived []sim.Replica // for each removed node, the writes that only it had
-}
-
 const (
-	maxShelved               = 4    // the number of backups that the operator keeps
 	minRestores, maxRestores = 2, 4 // the number of backups that one fault restores
 	restoreBatch             = 8    // the number of writes that a restore sends at once
 	// maxInventedKeys is the maximum number of keys in an invented backup of another cluster.
@@ -58,25 +44,14 @@ const (
 	inventedInterval = 50 * time.Millisecond
 )
 
-// shelve adds a backup unless it is empty, and drops the oldest one if there are more than
-// maxShelved.
-func (b *backups) shelve(file backupFile) {
-	if len(file.entries) == 0 {
-		return
-	}
-	b.shelf = append(b.shelf, file)
-	if len(b.shelf) > maxShelved {
-		b.shelf = b.shelf[1:]
-	}
-}
-
 // A restoreJob is one backup that is to be restored.
 type restoreJob struct {
-	backupFile // the entries that have not been sent yet
-	id         uint64
-	policy     node.RestorePolicy
-	invented   bool           // the entries were not written in this cluster
-	returns    *returningFile // nil if the operator restores the backup
+	left     []node.SavedEntry // entries that have not been sent yet
+	taken    int64             // see backupFile
+	id       uint64
+	policy   node.RestorePolicy
+	invented bool           // the entries were not written in this cluster
+	returns  *returningFile // nil if the operator restores the backup
 }
 
 // A restoreRun is a restore in progress at one machine.
@@ -97,11 +72,39 @@ func (rs *restores) takeBackup(m *machine, _ *sim.Fault) {
 	if !m.canAnswer() {
 		return
 	}
-	file := backupFile{taken: m.Clock().Wall}
+	var entries []node.SavedEntry
 	for _, e := range sim.Must(m.readView.Entries.Scan(store.Key{}, store.Key{}, len(rs.keys.all)+1)) {
-		file.entries = append(file.entries, node.SavedEntry{Entry: e})
+		entries = append(entries, node.SavedEntry{Entry: e})
 	}
-	rs.backups.shelve(file)
+	rs.backups.shelve(backupFile{entries: entries, taken: m.Clock().Wall})
+}
+
+// archiveUnshared saves the writes that only the disk of m has, because its node was removed.
+func (rs *restores) archiveUnshared(m *machine) {
+	rs.observer.Archived(m)
+	rs.stats.DisksArchived++
+	rs.stats.UnsharedWrites += uint64(rs.backups.archive(m, rs.keys.all))
+}
+
+// beginReturn begins the next pass over a file of m, if one is due and its node accepts writes.
+func (rs *restores) beginReturn(m *machine) {
+	files := rs.backups.returningFiles(m)
+	if len(files) == 0 || rs.now < files[0].othersAt || m.readView.NotReady != nil {
+		return
+	}
+	pass := files[0].nextPass()
+	id := rs.rand("returned writes", uint64(m.index), uint64(rs.now))
+	rs.beginRestore(m, []restoreJob{{id: id, left: pass.entries, taken: pass.taken, returns: files[0]}})
+}
+
+// endReturn ends the pass r over a file of m. It is repeated if the node has rejected a write.
+func (rs *restores) endReturn(m *machine, r *restoreRun) {
+	if len(r.lost) > 0 || r.Err() != nil {
+		r.returns.keep()
+	}
+	if !r.refused {
+		rs.backups.endPass(m, rs.now)
+	}
 }
 
 // restoreBackups begins to restore some backups, unless m is down or busy with another restore.
@@ -123,14 +126,16 @@ func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
 func (rs *restores) chooseBackup(id uint64) restoreJob {
 	job := restoreJob{id: id, policy: node.RestorePolicy{Revive: sim.Happens(rs.rand("restore revives", id), 100)}}
 	if shelf := rs.backups.shelf; len(shelf) > 0 && sim.Happens(rs.rand("own backup", id), 333) {
-		job.backupFile = shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
+		file := shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
+		job.left = file.entries
+		job.taken = file.taken
 		return job
 	}
 	job.invented = true
 	job.taken = sim.RunStart + int64(rs.now+time.Second)
 	job.policy.Foreign = sim.Happens(rs.rand("unrelated backup", id), 500)
 	for key := range uint64(min(rs.cfg.Keys, maxInventedKeys)) {
-		job.entries = append(job.entries, node.SavedEntry{Entry: rs.inventEntry(id, key)})
+		job.left = append(job.left, node.SavedEntry{Entry: rs.inventEntry(id, key)})
 	}
 	return job
 }
@@ -202,10 +207,10 @@ func (rs *restores) continueRestore(m *machine) {
 
 	complete := r.Observe(m.readView, m.disk)
 	if rs.faults.healed && r.returns == nil { // clients have stopped, and so does the operator
-		r.entries = nil
+		r.left = nil
 		r.next = nil
 	}
-	if len(r.entries) == 0 && complete {
+	if len(r.left) == 0 && complete {
 		if r.Err() == nil {
 			rs.stats.Restores++
 			rs.stats.LostToRestores += uint64(len(r.lost))
@@ -216,7 +221,7 @@ func (rs *restores) continueRestore(m *machine) {
 		}
 		rs.beginRestore(m, r.next)
 	}
-	for len(r.entries) > 0 && r.pending < restoreBatch {
+	for len(r.left) > 0 && r.pending < restoreBatch {
 		rs.writer.submit(m, rs.nextRestored(m, r))
 		r.pending++
 	}
@@ -224,14 +229,14 @@ func (rs *restores) continueRestore(m *machine) {
 
 // nextRestored removes the next entry from r, and returns the operation that restores it.
 func (rs *restores) nextRestored(m *machine, r *restoreRun) *operation {
-	e := r.entries[0]
-	r.entries = r.entries[1:]
+	e := r.left[0]
+	r.left = r.left[1:]
 	write := r.Write(e, m.readView.PassedAt(m.Clock()))
 	op := &operation{
 		kind:      consistency.Put,
 		machine:   m.index,
 		author:    rs.cfg.restoreClient(),
-		ordinal:   sim.Mix(r.id + uint64(len(r.entries))),
+		ordinal:   sim.Mix(r.id + uint64(len(r.left))),
 		key:       e.Key,
 		askedAt:   rs.now,
 		condition: write.Condition,
@@ -263,12 +268,12 @@ func (rs *restores) restoreReplied(m *machine, p *pendingWrite, reply node.Reply
 	r := rs.running[m.index]
 	r.pending--
 	if reply.Err != nil {
-		r.entries = nil
+		r.left = nil
 		r.refused = true
 		return
 	}
 	if r.returns != nil && reply.Skip == node.SkipMaybeDeleted {
-		r.returns.stays = true
+		r.returns.keep()
 	}
 	r.Wrote(reply)
 	if reply.Skip == node.NotSkipped {

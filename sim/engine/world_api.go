@@ -101,7 +101,7 @@ func (w *World) Replicas() []sim.Replica {
 // Returns lists the machines that have had discarded writes to bring back, and in order those that
 // they have brought back.
 func (w *World) Returns() (machines []uint32, writes []consistency.Return) {
-	return w.clients.restores.returners, w.clients.history.returns
+	return w.clients.restores.backups.returners, w.clients.history.returns
 }
 
 // Backups returns, for each removed node, the writes that only its backup file has.

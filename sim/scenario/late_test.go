@@ -10,7 +10,6 @@ import (
 // In each case b-1 acknowledges three writes in the fifth second, and a-1 one write long before.
 func TestLateWritesAreCountedDespiteExcuses(t *testing.T) {
 	const text = far + `time: {run: 45s}
-store: {bound: 10s}
 script:
   steps:
     - {at: 0s, who: ann, do: put, key: price, value: "1", node: a-1}
@@ -24,18 +23,20 @@ script:
 		lost = "{expect: no_lost_acked_write.violated, ge: 66%, le: 67%}, {expect: stale_reads, ge: 100%}"
 	)
 	for _, tt := range []struct {
-		name, fault, asserts string
-		want                 consistency.LateWrites
+		name, fault, store, asserts string
+		want                        consistency.LateWrites
 	}{
-		{"a partition ends within the bound", "for: 6s, do: net.isolate", kept, consistency.LateWrites{Acknowledged: 4}},
-		{"a partition outlasts the bound", "for: 20s, do: net.isolate", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
+		{"a partition ends within the bound", "for: 6s, do: net.isolate", "", kept, consistency.LateWrites{Acknowledged: 4}},
+		{"a partition outlasts the bound", "for: 20s, do: net.isolate", "", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
+		{"a wrong clock gets the node removed", "for: 4s, do: clock.step, by: 1h", "", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
 		{
-			"a wrong clock gets the node removed", "for: 4s, do: clock.step, by: 1h", lost,
+			"it returns after the cluster has forgotten its deletions", "for: 4s, do: clock.step, by: 1h", ", gc_min_age: 1ms, gc_step: 100ms", lost,
 			consistency.LateWrites{Acknowledged: 4, Late: 3, NeverArrived: 3, InBackups: 3},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := mustHold(t, text+"faults: [{at: 2s, on: b, "+tt.fault+"}]\nassert: [{always: contract}, "+tt.asserts+"]")
+			r := mustHold(t, text+"store: {bound: 10s"+tt.store+"}\n"+
+				"faults: [{at: 2s, on: b, "+tt.fault+"}]\nassert: [{always: contract}, "+tt.asserts+"]")
 			if r.LateWrites != tt.want {
 				t.Errorf("got %#v, want %#v", r.LateWrites, tt.want)
 			}
