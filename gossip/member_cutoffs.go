@@ -50,6 +50,20 @@ func (c *cutoffs) RejectsEntry(entry *store.Entry) bool {
 	return c.membership.RejectsWrites(origin.Node) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
 }
 
+// Withholds reports whether envelope must not be sent, because it may bring a removed node the
+// copies with which FillLog replaces discarded writes. That node may not know the epoch yet, and
+// would then serve bookmarks with these writes without having them. A remaining member is safe,
+// because it rejects such rows from its report until it has the epoch.
+func (c *cutoffs) Withholds(envelope Envelope) bool {
+	batch, isBatch := envelope.Message.(*LogBatch)
+	if !isBatch {
+		return false
+	}
+	epoch := c.membership.Epoch()
+	_, removed := epoch.WasRemoved(envelope.To)
+	return removed && epoch.DiscardsAny(batch.Origin, batch.Through())
+}
+
 // AnyFrozen reports whether vector has an origin that is frozen. An origin is frozen while a ballot
 // to remove a member is undecided, and this node accepts none of its writes until the next epoch.
 func (c *cutoffs) AnyFrozen(vector store.VersionVector) bool {
