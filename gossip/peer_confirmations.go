@@ -165,7 +165,7 @@ func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool
 		if p.HoldsAll(atRisk) {
 			need--
 		} else {
-			c.statuses.RequestFull(p)
+			c.statuses.Poll(p)
 		}
 	}
 	return need <= 0
@@ -182,7 +182,7 @@ func (c *confirmations) CountKnowing(members []membership.Member, epoch uint64) 
 		case p.Epoch() >= epoch:
 			know++
 		default:
-			c.statuses.RequestFull(p)
+			c.statuses.Poll(p)
 		}
 	}
 	return know
