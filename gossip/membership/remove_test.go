@@ -403,3 +403,17 @@ func TestOnlyTheNamedMemberStartsADrain(t *testing.T) {
 		}
 	}
 }
+
+// b1 was wiped just after its request, and is not silent yet. To admit it would leave no majority.
+func TestLatestNamesakeIsAdmitted(t *testing.T) {
+	cfg := membership.DefaultConfig()
+	m := newNodeA(cfg, membership.HardState{Epoch: epochOf(1, "a", "a")})
+	for _, id := range []store.NodeID{"b1", "b2"} {
+		newcomer := membership.Member{Node: id, Region: "r", Name: "b"}
+		m.Receive(time.Second, id, &membership.Message{Step: membership.JoinRequest, Newcomer: newcomer})
+	}
+	m.Tick(time.Second+cfg.BatchDelay, noPeers)
+	if _, admitted := m.Epoch().Member("b2"); !admitted {
+		t.Errorf("the members are %v, want a and b2", m.Epoch().Members)
+	}
+}
