@@ -15,7 +15,7 @@ func TuneRuntime(nodes int) {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(cores + spareProcessors(nodes))
 	}
-	startPacing()
+	PaceCollector()
 }
 
 // cores is the initial GOMAXPROCS.
@@ -40,7 +40,11 @@ func spareProcessors(nodes int) int { return min(nodes+1, maxSpareProcessors) }
 // write that is in flight.
 const minHeadroom = 64 << 20
 
-// startPacing enforces minHeadroom from now on, unless the environment specifies GOGC.
+// PaceCollector enforces minHeadroom from now on, unless the environment specifies GOGC. Like
+// TuneRuntime, which includes it, it is only for commands. A simulation needs it too, because it
+// allocates much and often keeps only a few megabytes.
+func PaceCollector() { startPacing() }
+
 var startPacing = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		paceCollections()
