@@ -50,11 +50,11 @@ const followedSessions = 512
 
 // readOp returns a read at m, outside any session, that returned e. The entry is nil if the read
 // found nothing.
-func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consistency.Op {
+func (c *checker) readOp(m sim.Machine, key store.Key, e *store.Entry) consistency.Op {
 	return consistency.Op{
 		Session:  consistency.NoSession,
 		Node:     uint32(m.Index()),
-		Key:      h.key.Name,
+		Key:      key.Name,
 		Kind:     consistency.Get,
 		Invoked:  c.cluster.Now(),
 		Returned: c.cluster.Now(),
@@ -70,7 +70,10 @@ func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consisten
 // response misses a write that it was required to show. Most responses miss nothing and are not
 // recorded at all.
 func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale stalenessClaim) {
-	h := c.keyHistory(key)
+	h := c.keys[key]
+	if h == nil {
+		return
+	}
 	shown := versionOf(e)
 	if e == nil {
 		shown = c.newestCollectable(h, m.ReadView().Stable)
@@ -79,7 +82,7 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	if stale.atMost == 0 && c.newestRegionAck[own].Compare(shown) <= 0 {
 		return // it claims nothing about the writes of other regions, however many of them it misses
 	}
-	op := c.readOp(m, h, e)
+	op := c.readOp(m, key, e)
 	op.Invoked = began
 	op.CollectedThrough = shown.Timestamp
 	for _, a := range slices.Backward(h.regionAcks) {
@@ -168,6 +171,9 @@ func (h *clientHistory) addWrites() {
 // history replaces any other violation, because it happened first.
 func (c *checker) checkClients() {
 	h := &c.clients
+	if h.Len() == 0 && !slices.ContainsFunc(h.writes, func(w *clientWrite) bool { return w.Session != consistency.NoSession }) {
+		return // there are neither sessions nor claims to check
+	}
 	topology := c.cfg.Topology
 	for machine, region := range topology.Home {
 		h.Node(string(topology.NodeID(machine)), topology.Regions[region])

@@ -14,9 +14,13 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 	// there.
 	rest := vector
 	for len(old) > 0 || len(rest) > 0 {
+		if len(old) > 0 && len(rest) > 0 && old[0] == rest[0] { // the common case
+			old, rest = old[1:], rest[1:]
+			continue
+		}
 		var from, to store.Dot
 		switch {
-		case len(old) > 0 && len(rest) > 0 && old[0].Origin == rest[0].Origin: // the common case
+		case len(old) > 0 && len(rest) > 0 && old[0].Origin == rest[0].Origin:
 			from = old[0]
 			to = rest[0]
 			old = old[1:]
@@ -104,7 +108,11 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 // checkShowsNewest checks that the entry that m shows for key, which may be nil, is at least as new
 // as every write to that key that the version vector of m includes.
 func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) {
-	newest := c.newest(m, key)
+	h := c.keys[key]
+	if h == nil || !h.hasAfter(versionOf(held)) {
+		return
+	}
+	newest := c.newest(m, h)
 	if versionOf(held).Compare(newest) >= 0 {
 		return
 	}

@@ -168,6 +168,9 @@ func (c *checker) noteSeenBefore(m sim.Machine, w *sim.ClientWrite) {
 // request with the given ticket. Tickets number a machine's requests in order.
 func (c *checker) notePossiblySeen(m sim.Machine, before node.Ticket) {
 	conflicts := &c.state[m.Index()].conflicts
+	if len(conflicts.received) == 0 {
+		return
+	}
 	learned := 0
 	for ; learned < len(conflicts.received) && conflicts.received[learned].after < before; learned++ {
 		e := conflicts.received[learned].entry

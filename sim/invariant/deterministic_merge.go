@@ -47,27 +47,27 @@ func winner(entries ...*store.Entry) *store.Entry {
 // have collected them.
 func (c *checker) checkBuckets() {
 	var last sim.Machine
+	var lastDigest []store.Bucket
 	for _, m := range c.intact(c.cluster.Machines()) {
 		if m.Node() == nil || m.ReadView() == nil || m.ReadView().NeedsSnapshot {
 			continue
 		}
+		digest := sim.Must(m.Disk().Digest())
 		if last != nil && last.ReadView().Stable == m.ReadView().Stable {
-			c.compareBuckets(last, m)
+			c.compareBuckets(last, m, lastDigest, digest)
 		}
-		last = m
+		last, lastDigest = m, digest
 	}
 }
 
-func (c *checker) compareBuckets(a, b sim.Machine) {
-	digestA := sim.Must(a.Disk().Digest())
-	digestB := sim.Must(b.Disk().Digest())
+func (c *checker) compareBuckets(a, b sim.Machine, digestA, digestB []store.Bucket) {
 	through := a.ReadView().Resolved
 	if other := b.ReadView().Resolved; other.Compare(through) < 0 {
 		through = other
 	}
 	for i := range digestA {
 		x, y := &digestA[i], &digestB[i]
-		if *x == *y || x.Equal(*y) {
+		if x.Count == y.Count && x.Sum == y.Sum {
 			continue
 		}
 		if x.Newest.Compare(through) > 0 || y.Newest.Compare(through) > 0 {

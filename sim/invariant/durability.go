@@ -120,7 +120,10 @@ func (c *checker) checkDurability() {
 func (c *checker) missingAcked(machines []sim.Machine) (sim.Machine, *sim.MissingWrite) {
 	for _, m := range machines {
 		for _, h := range c.histories {
-			if e, ok := c.holds(m, h.key, h.maxAcked); !ok && !h.maxAcked.Timestamp.IsZero() {
+			if h.maxAcked.Timestamp.IsZero() {
+				continue
+			}
+			if e, ok := c.holds(m, h.key, h.maxAcked); !ok {
 				return m, missingWrite(m, h.key, h.maxAcked, e)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/store"
@@ -79,8 +80,8 @@ func (c *checker) checkAfterSnapshot(m sim.Machine) {
 
 // checkKeepsNeedsSnapshot checks that a crash did not make m forget that it needs a snapshot. If
 // the crash interrupted a step, that step may have completed the snapshot, so the check is skipped.
-func (c *checker) checkKeepsNeedsSnapshot(m sim.Machine) {
-	if c.state[m.Index()].needsSnapshot && !savedState(m).Progress.NeedsSnapshot && !m.Interrupted() {
+func (c *checker) checkKeepsNeedsSnapshot(m sim.Machine, saved *gossip.SavedProgress) {
+	if c.state[m.Index()].needsSnapshot && !saved.NeedsSnapshot && !m.Interrupted() {
 		c.violated(sim.NoResurrection, m, "forgets in a crash that it needs a snapshot, so it may show deleted keys")
 	}
 }
