@@ -35,7 +35,7 @@ func (l Layout) ProgressDelay(statusInterval time.Duration) time.Duration {
 }
 
 // hops returns about how many rounds a status needs to reach a number of other nodes or regions, if
-// all of them are neighbors up to the given limit; see ringNeighbors.
+// all of them are neighbors up to the given limit; see chooseNeighbors.
 func hops(others, limit int) int {
 	switch {
 	case others <= 0:
@@ -66,12 +66,20 @@ func cubeRoot(n int) int {
 // Among many regions it chooses only some, unless the node batches, because each hop would then
 // take a whole interval.
 func chooseNeighbors(self Peer, cfg *Config, peers *peerSet) []*peer {
-	chosen := ringNeighbors(peers.Local(), maxLocalNeighbors, cfg.ringPosition(string(self.ID)), func(p *peer) uint64 { return p.ringPos })
-	remote := slices.DeleteFunc(slices.Clone(peers.Regions()), func(r *region) bool { return r.name == self.Region })
-	if !cfg.Batches {
-		remote = ringNeighbors(remote, maxNeighborRegions, cfg.ringPosition(self.Region), func(r *region) uint64 { return r.ringPos })
+	chosen := slices.Clone(peers.Local())
+	if len(chosen) > maxLocalNeighbors {
+		own := cfg.ringPosition(string(self.ID))
+		slices.SortFunc(chosen, func(p, q *peer) int { return cmp.Compare(p.ringPos-own, q.ringPos-own) })
+		chosen = ringNeighbors(chosen)
+	}
+	remote := peers.Regions()
+	if ring := peers.RegionRing(); len(ring) > maxNeighborRegions && !cfg.Batches {
+		remote = ringNeighbors(ring)
 	}
 	for _, region := range remote {
+		if region.name == self.Region {
+			continue
+		}
 		for _, p := range region.peers {
 			chosen = append(chosen, p)
 			if p.CanRelay() {
@@ -82,16 +90,9 @@ func chooseNeighbors(self Peer, cfg *Config, peers *peerSet) []*peer {
 	return chosen
 }
 
-// ringNeighbors returns all candidates if there are at most limit. Otherwise it places them on a
-// hash ring, on which own is this node's position, and returns six: in each direction the nearest
-// one and two more distant ones.
-func ringNeighbors[T any](candidates []T, limit int, own uint64, position func(T) uint64) []T {
-	ring := slices.Clone(candidates)
-	if len(ring) <= limit {
-		return ring
-	}
-	// Sort clockwise, starting after own.
-	slices.SortFunc(ring, func(a, b T) int { return cmp.Compare(position(a)-own, position(b)-own) })
+// ringNeighbors returns six elements of a hash ring, which is sorted clockwise and starts after
+// this node: in each direction the nearest one and two more distant ones.
+func ringNeighbors[T any](ring []T) []T {
 	// With strides of 1, a and a², where a is the cube root of the ring's size, every position is
 	// within about 3a/2 hops.
 	a := cubeRoot(len(ring) + 1)

@@ -14,10 +14,10 @@ func TestSilenceOutlastsAChangeOfMembers(t *testing.T) {
 	s.followMembers(time.Second, []membership.Member{{Node: "b"}, {Node: "c"}})
 	s.followMembers(2*time.Second, []membership.Member{{Node: "c"}, {Node: "d"}})
 	s.followMembers(3*time.Second, []membership.Member{{Node: "a"}, {Node: "c"}, {Node: "d"}})
-	want := []silence{
-		{node: "a", changedAt: 3 * time.Second, askedAt: 3 * time.Second},
-		{node: "c", changedAt: time.Second, askedAt: time.Second},
-		{node: "d", changedAt: 2 * time.Second, askedAt: 2 * time.Second},
+	want := []silence{ // of a, c and d
+		{changedAt: 3 * time.Second, askedAt: 3 * time.Second},
+		{changedAt: time.Second, askedAt: time.Second},
+		{changedAt: 2 * time.Second, askedAt: 2 * time.Second},
 	}
 	if !slices.Equal(s.members, want) {
 		t.Errorf("the silences are %+v, want %+v", s.members, want)

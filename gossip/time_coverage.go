@@ -39,13 +39,12 @@ func (c *coverage) HoldsAll(vector store.VersionVector) bool {
 func (c *coverage) Missing(vector store.VersionVector) store.VersionVector {
 	var missing store.VersionVector
 	own := c.Vector()
-	for _, dot := range vector {
-		for len(own) > 0 && own[0].Origin.Compare(dot.Origin) < 0 {
-			own = own[1:]
-		}
-		known := len(own) > 0 && own[0].Origin == dot.Origin
+	for i := range vector {
+		dot := &vector[i]
+		var known bool
+		own, known = own.Seek(&dot.Origin)
 		if (known && own[0].Seq < dot.Seq) || (!known && !c.OriginRemoved(dot.Origin)) {
-			missing = append(missing, dot)
+			missing = append(missing, *dot)
 		}
 	}
 	return missing
@@ -77,6 +76,9 @@ func (c *coverage) RowsBelowStable(batch *LogBatch) int {
 // Such an origin has ended, and every node that has reached the given stable timestamp has all of
 // its writes. All nodes in the same epoch get the same result.
 func removableOrigins(epoch *membership.Epoch, vector store.VersionVector, stable clock.Timestamp) store.VersionVector {
+	if stable.IsZero() {
+		return nil
+	}
 	var removable store.VersionVector
 	for i, dot := range vector {
 		if isRemovable(epoch, vector, i, stable) {

@@ -27,13 +27,15 @@ const maxLinear = 64
 // index returns the index of o, or -1 if v does not list it. It is the most frequently called
 // function of the store.
 func (v VersionVector) index(o *Origin) int {
-	if len(v) > maxLinear {
-		if i := v.search(o); i < len(v) && v[i].Origin == *o {
-			return i
+	from, to := 0, len(v)
+	for to-from > maxLinear {
+		if middle := (from + to) / 2; o.before(&v[middle].Origin) {
+			to = middle
+		} else {
+			from = middle
 		}
-		return -1
 	}
-	for i := range v {
+	for i := from; i < to; i++ {
 		if v[i].Origin.equal(o) {
 			return i
 		}
@@ -63,6 +65,17 @@ func (v VersionVector) Find(origin Origin) (seq uint64, ok bool) {
 		return v[i].Seq, true
 	}
 	return 0, false
+}
+
+// Seek drops the origins before o from v, and reports whether the rest begins with o. It serves to
+// look up the origins of another vector in one pass.
+func (v VersionVector) Seek(o *Origin) (rest VersionVector, found bool) {
+	for ; len(v) > 0; v = v[1:] {
+		if found = v[0].Origin.equal(o); found || !v[0].Origin.before(o) {
+			break
+		}
+	}
+	return v, found
 }
 
 // Of returns the dots of node's origins. The result shares memory with v.

@@ -124,7 +124,7 @@ func (c *Comparer) scrub(n Node) error {
 			}
 			read++
 		}
-		c.nextBucket = (i + 1) % len(digest)
+		c.nextBucket = (i + 1) % store.Buckets
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func describe(n Node, m *Message) error {
 	if err != nil {
 		return err
 	}
-	m.Sums = []uint64{checksum(counted)}
+	m.Sums = []uint64{checksum(&counted)}
 	m.Settled = counted.Newest.Compare(m.Through) <= 0
 	for _, b := range digest {
 		m.Entries += b.Count
@@ -204,26 +204,28 @@ func describe(n Node, m *Message) error {
 }
 
 // checksum returns the first 64 bits of a bucket's hash, which are enough to notice damage.
-func checksum(b store.Bucket) uint64 { return b.Sum[0] }
+func checksum(b *store.Bucket) uint64 { return b.Sum[0] }
 
 // sums returns the checksums of the parts of m's prefix.
 func sums(digest []store.Bucket, m *Message) []uint64 {
 	sums := make([]uint64, Parts)
 	bucketsPerPart := len(digest) >> (partBits * (m.Depth + 1))
+	through := m.Through
 	first := int(m.Prefix) * bucketsPerPart * Parts
 	for i := range Parts {
 		start := first + i*bucketsPerPart
-		for _, b := range digest[start : start+bucketsPerPart] {
-			if b.Newest.Compare(m.Through) > 0 {
-				// A write to this bucket may be in flight. Alone it is skipped, and among others it
-				// counts as empty.
-				if bucketsPerPart == 1 {
-					continue
-				}
-				b = store.Bucket{}
+		part := digest[start : start+bucketsPerPart]
+		var sum uint64
+		for j := range part {
+			// A write to a newer bucket may be in flight. Alone that bucket is skipped, and among
+			// others it counts as empty.
+			if b := &part[j]; b.Newest.Compare(through) <= 0 {
+				sum += checksum(b) | 1 // 0 is reserved for a bucket that is not compared
+			} else if bucketsPerPart > 1 {
+				sum++
 			}
-			sums[i] += checksum(b) | 1 // 0 is reserved for a bucket that is not compared
 		}
+		sums[i] = sum
 	}
 	return sums
 }

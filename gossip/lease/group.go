@@ -41,6 +41,10 @@ type Group struct {
 	nextHolders []store.NodeID // a better holder set than the current one, or nil
 	proposeAt   time.Duration  // the Reading.Mono at which to propose nextHolders
 	nextCheck   time.Duration  // the Reading.Mono at which to run checkHolders again
+	scratch     struct {       // memory that bestHolders reuses
+		candidates []candidate
+		holders    []store.NodeID
+	}
 
 	// reachableUntil is the Reading.Mono before which no peer can have fallen silent. It saves a
 	// grantor from examining every node of the region for each request; see unreachable.

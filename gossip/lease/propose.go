@@ -28,7 +28,7 @@ func (g *Group) checkHolders() {
 		set = nil
 	}
 	if !slices.Equal(set, g.nextHolders) {
-		g.nextHolders = set
+		g.nextHolders = slices.Clone(set)
 		g.proposeAt = g.now.Mono + g.proposalDelay()
 	}
 	if g.nextHolders != nil && g.now.Mono >= g.proposeAt {
@@ -76,7 +76,8 @@ type candidate struct {
 
 // bestHolders returns a set of nodes that can reach each other and a majority of the grantors. If
 // two nodes cannot reach each other, it keeps the one that more of the other candidates can reach.
-// The choice is deterministic, so that grantors do not keep replacing each other's sets.
+// The choice is deterministic, so that grantors do not keep replacing each other's sets. The
+// result is valid until the next call.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
 	compareID := func(c candidate, id store.NodeID) int { return cmp.Compare(c.id, id) }
@@ -103,18 +104,19 @@ func (g *Group) bestHolders() []store.NodeID {
 		}
 	}
 
-	set := make([]store.NodeID, len(chosen))
-	for i, c := range chosen {
-		set[i] = c.id
+	set := g.scratch.holders[:0]
+	for _, c := range chosen {
+		set = append(set, c.id)
 	}
 	slices.Sort(set)
+	g.scratch.holders = set
 	return set
 }
 
 // candidates returns the nodes of the region that can reach a majority of the grantors, sorted by
 // ID.
 func (g *Group) candidates() []candidate {
-	all := make([]candidate, 0, len(g.peers))
+	all := g.scratch.candidates[:0]
 	for _, p := range g.peers {
 		switch {
 		case p.id == g.self:
@@ -132,6 +134,7 @@ func (g *Group) candidates() []candidate {
 			all = append(all, candidate{id: p.id, unreachable: []store.NodeID{g.self}})
 		}
 	}
+	g.scratch.candidates = all
 	return all
 }
 
@@ -152,8 +155,8 @@ func (g *Group) countSupporters(p *peer) int {
 // countReachable returns how many grantors are not in unreachable.
 func (g *Group) countReachable(unreachable []store.NodeID) int {
 	n := 0
-	for _, p := range g.peers {
-		if p.grantor && !slices.Contains(unreachable, p.id) {
+	for _, p := range g.grantors {
+		if !slices.Contains(unreachable, p.id) {
 			n++
 		}
 	}

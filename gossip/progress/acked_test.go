@@ -11,12 +11,11 @@ import (
 // member.
 func tableOf(complete, acked []int64) *Table {
 	n := len(complete)
-	t := &Table{self: -1, members: make([]membership.Member, n), complete: newMarks(n), acked: newMarks(n)}
+	t := &Table{self: -1, anyVouched: true, members: make([]membership.Member, n), complete: newMarks(n), acked: newMarks(n)}
 	for i, c := range complete {
 		t.raise(i, clock.Timestamp{Wall: c})
 		t.acked.raise(i, clock.Timestamp{Wall: acked[i]})
 	}
-	t.anyVouched = true
 	return t
 }
 

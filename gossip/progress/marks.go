@@ -24,6 +24,13 @@ func newMarks(members int) marks {
 	return marks{units: make([]int64, members), exact: make([]clock.Timestamp, members)}
 }
 
+// copyFrom makes m equal to other, which must have the same members.
+func (m *marks) copyFrom(other *marks) {
+	copy(m.units, other.units)
+	copy(m.exact, other.exact)
+	m.lowest, m.laggard = other.lowest, other.laggard
+}
+
 // at returns the timestamp of member i.
 func (m *marks) at(i int) clock.Timestamp {
 	return clock.Later(m.exact[i], clock.Timestamp{Wall: m.units[i] * lagUnit})

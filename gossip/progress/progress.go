@@ -17,7 +17,7 @@ type Table struct {
 
 	// These fields have one timestamp for each member.
 	complete marks             // this node has all of the member's writes up to here
-	acked    marks             // like complete, for writes acknowledged at level `region`; never lower
+	acked    marks             // up to date only while anyVouched is set; see ackedMarks
 	resolved []clock.Timestamp // the highest resolved timestamp that the member has reported
 
 	closed   clock.Timestamp // the timestamp from which this node's reports measure lag
@@ -51,7 +51,7 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 		complete, acked := m.Since, m.Since
 		if j := old.Index(m.Node); j >= 0 {
 			complete = old.complete.at(j)
-			acked = old.acked.at(j)
+			acked = old.ackedMarks().at(j)
 			t.resolved[i] = old.resolved[j]
 		}
 		t.complete.raise(i, complete)
@@ -82,7 +82,24 @@ func (t *Table) Complete(i int) clock.Timestamp { return t.complete.at(i) }
 
 // Acked is like Complete, but considers only writes that were acknowledged at level `region`. It is
 // never below Complete.
-func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked.at(i), t.ownAcked) }
+func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.ackedMarks().at(i), t.ownAcked) }
+
+// ackedMarks is like t.complete, for writes acknowledged at level `region`, and never lower. The
+// two are equal unless a node has vouched for a member, so usually only one is kept up to date.
+func (t *Table) ackedMarks() *marks {
+	if t.anyVouched {
+		return &t.acked
+	}
+	return &t.complete
+}
+
+// ackedToRaise returns t.acked, up to date. The caller must set anyVouched if it raises a mark.
+func (t *Table) ackedToRaise() *marks {
+	if !t.anyVouched {
+		t.acked.copyFrom(&t.complete)
+	}
+	return &t.acked
+}
 
 // Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
@@ -99,7 +116,9 @@ func (t *Table) Close(c clock.Timestamp, promise bool) {
 // raise records that this node has all writes of member i up to c.
 func (t *Table) raise(i int, c clock.Timestamp) {
 	if t.complete.raise(i, c) {
-		t.acked.raise(i, c)
+		if t.anyVouched {
+			t.acked.raise(i, c)
+		}
 		t.changed = true
 	}
 }
@@ -119,7 +138,7 @@ func (t *Table) Vouch(region string) {
 		// The first condition follows from the last one, but it is cheaper and rules out most
 		// members.
 		silent := units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit
-		if silent && t.acked.raise(i, t.closed) {
+		if silent && t.ackedToRaise().raise(i, t.closed) {
 			t.anyVouched = true
 			t.changed = true
 		}

@@ -159,10 +159,12 @@ func (t *Table) mergeMembers(c *Claim, from, to int) {
 		t.raise(c.Sender, r.Closed)
 	}
 	if t.complete.raiseToLags(from, to, r.Lags, &units) {
-		t.acked.raiseToLags(from, to, r.Lags, &units)
+		if t.anyVouched {
+			t.acked.raiseToLags(from, to, r.Lags, &units)
+		}
 		t.changed = true
 	}
-	if len(r.Acked) > 0 && t.acked.raiseToLags(from, to, r.Acked, &units) {
+	if len(r.Acked) > 0 && t.ackedToRaise().raiseToLags(from, to, r.Acked, &units) {
 		t.anyVouched = true
 		t.changed = true
 	}

@@ -58,13 +58,13 @@ func (t *Table) Poll(now clock.Reading) []store.NodeID {
 	votes := t.tally(now)
 	current := undisputed
 	switch {
-	case t.contradicts(votes.median):
+	case votes.skew != 0:
 		current = outvoted
 	case votes.ahead+votes.behind > 0:
 		current = disputed
 	}
 	if current != outvoted {
-		t.recordNotOutvoted(now, votes)
+		t.recordNotOutvoted(now, *votes)
 	}
 
 	if !t.polls.isDue(now.Mono, current) {

@@ -1,8 +1,8 @@
 package clockcheck
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -38,7 +38,8 @@ func NewTable(peers Peers, tolerance, unknownRTT time.Duration) *Table {
 }
 
 func (t *Table) find(id store.NodeID) (int, bool) {
-	return slices.BinarySearchFunc(t.readings, id, func(r reading, id store.NodeID) int { return cmp.Compare(r.node, id) })
+	i := sort.Search(len(t.readings), func(i int) bool { return t.readings[i].node >= id })
+	return i, i < len(t.readings) && t.readings[i].node == id
 }
 
 // Add records that a status from the peer id, which arrives at now, was sent when the peer's clock
