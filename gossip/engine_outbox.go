@@ -11,17 +11,12 @@ import (
 type outbox struct {
 	Observer
 	queue  []Envelope
+	taken  []Envelope // the last result of Take, whose memory the next Take reuses
 	urgent bool
 }
 
-// usualMessages is the initial capacity of the queue, which is enough for most steps.
-const usualMessages = 8
-
 // Send queues m for the node to.
 func (o *outbox) Send(to store.NodeID, m Message) {
-	if o.queue == nil {
-		o.queue = make([]Envelope, 0, usualMessages)
-	}
 	o.queue = append(o.queue, Envelope{To: to, Message: m})
 }
 
@@ -37,10 +32,10 @@ func (o *outbox) HasUrgent() bool { return o.urgent }
 // SendFirst queues envelopes ahead of all other messages.
 func (o *outbox) SendFirst(envelopes []Envelope) { o.queue = slices.Insert(o.queue, 0, envelopes...) }
 
-// Take returns the queued messages and empties the queue.
+// Take returns the queued messages and empties the queue. The result is valid until the next Take.
 func (o *outbox) Take() []Envelope {
-	queue := o.queue
-	o.queue = nil
+	clear(o.taken)
+	o.taken, o.queue = o.queue, o.taken[:0]
 	o.urgent = false
-	return queue
+	return o.taken
 }
