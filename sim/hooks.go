@@ -7,7 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// Hooks are the functions that a run calls. Each may be nil, and none changes the run.
+// Hooks are the functions that a run calls, and its other options that do not change it. Each may
+// be left out.
 type Hooks struct {
 	// Record is called for every operation that has ended. Op.Node is the index of the machine. The
 	// random client that belongs to each machine has no session.
@@ -21,4 +22,9 @@ type Hooks struct {
 	// NewPebble must be pebbledisk.New if Config.Disk is PebbleDisk. The engine does not import
 	// Pebble itself, because it also runs in the browser.
 	NewPebble func() Disk
+
+	// TrustEncodings makes a run faster by decoding only a sample of its messages and bookmarks. A
+	// receiver then gets the sender's own message, so all nodes share one copy of each entry. Every
+	// message is still encoded, which gives its size. A search for bugs must not set this.
+	TrustEncodings bool
 }

@@ -42,7 +42,7 @@ func newTestLink(links sim.Links, queue int64) *testLink {
 
 // sendMessage sends m as if its encoding had size bytes, and returns m.
 func (l *testLink) sendMessage(from, to, size int, m gossip.Message) gossip.Message {
-	l.links.offer(outgoing{link: link{from, to}, message: m, packet: packet{size: size}})
+	l.links.offer(&outgoing{link: link{from, to}, message: m, packet: packet{size: size}})
 	return m
 }
 

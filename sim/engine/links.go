@@ -19,7 +19,7 @@ type links struct {
 // offer hands a message to its link. If the queue of a bottleneck is full, a datagram is lost, and
 // a stream waits in its send buffer. If that is full too, the stream breaks, unless the message is
 // one that a real transport drops.
-func (ls *links) offer(o outgoing) {
+func (ls *links) offer(o *outgoing) {
 	b := ls.network.bottleneck(o.link)
 	switch {
 	case b == nil || ls.network.isBlocked(o.link.from, o.link.to):
@@ -29,7 +29,7 @@ func (ls *links) offer(o outgoing) {
 	case ls.cfg.Links == sim.Datagrams:
 		ls.transmit(o, b.enqueue(ls.now, o.packet.size))
 	default:
-		if b.buffer(o) {
+		if b.buffer(*o) {
 			ls.fillQueue(b)
 			return
 		}
@@ -48,7 +48,7 @@ func (ls *links) fillQueue(b *bottleneck) {
 	if b.scheduled {
 		return
 	}
-	again, waiting := b.fill(ls.now, ls.transmit)
+	again, waiting := b.fill(ls.now, func(o outgoing, queued time.Duration) { ls.transmit(&o, queued) })
 	if waiting {
 		b.setScheduled(true)
 		next := b.waiting[0].link
@@ -68,14 +68,14 @@ func (ls *links) linkReady(l link) {
 func (ls *links) discardBuffered(l link) {
 	if b := ls.network.bottleneck(l); b != nil {
 		for _, o := range b.discard(l) {
-			ls.lose(o)
+			ls.lose(&o)
 		}
 	}
 }
 
 // transmit sends a message on its way. The argument queued is the time that it spends in the queue
 // of a bottleneck.
-func (ls *links) transmit(o outgoing, queued time.Duration) {
+func (ls *links) transmit(o *outgoing, queued time.Duration) {
 	l := o.link
 	sent := o.packet
 	ls.countTraffic(l, o.message, sent.size)
@@ -119,10 +119,10 @@ func (ls *links) transmit(o outgoing, queued time.Duration) {
 }
 
 // lose records that a message is lost before it has entered its link.
-func (ls *links) lose(o outgoing) { ls.recordMessage(o, sim.Lost, messageID(o.message, ls.now), 0) }
+func (ls *links) lose(o *outgoing) { ls.recordMessage(o, sim.Lost, messageID(o.message, ls.now), 0) }
 
 // recordMessage adds a message to the statistics, the digest and the trace, as Sent or as Lost.
-func (ls *links) recordMessage(o outgoing, kind sim.Kind, id uint64, delay time.Duration) {
+func (ls *links) recordMessage(o *outgoing, kind sim.Kind, id uint64, delay time.Duration) {
 	if kind == sim.Lost {
 		ls.stats.LostInNetwork++
 	}

@@ -15,7 +15,7 @@ import (
 
 // records are the types that parts pass to each other as plain data. Whoever holds one may change
 // it.
-var records = []string{"delivery", "event", "input", "operation", "packet", "pendingWrite", "readResult"}
+var records = []string{"delivery", "event", "input", "operation", "outgoing", "packet", "pendingWrite", "readResult"}
 
 // keptBy maps a type whose values are the private state of one part to that part.
 var keptBy = map[string]string{
