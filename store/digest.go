@@ -31,15 +31,19 @@ type Fingerprint [2]uint64
 func (b Bucket) Equal(c Bucket) bool { return b.Count == c.Count && b.Sum == c.Sum }
 
 // Replace updates b to reflect that the entry old was replaced by new. Either may be nil.
-func (b *Bucket) Replace(old, new *Entry) {
+func (b *Bucket) Replace(old, new *Entry) { b.ReplaceUsing((*Entry).Fingerprint, old, new) }
+
+// ReplaceUsing is like Replace, but calls fingerprint in place of Entry.Fingerprint, so that the
+// caller can cache its results.
+func (b *Bucket) ReplaceUsing(fingerprint func(*Entry) Fingerprint, old, new *Entry) {
 	if old != nil {
-		f := old.Fingerprint()
+		f := fingerprint(old)
 		b.Count--
 		b.Sum[0] -= f[0]
 		b.Sum[1] -= f[1]
 	}
 	if new != nil {
-		f := new.Fingerprint()
+		f := fingerprint(new)
 		b.Count++
 		b.Sum[0] += f[0]
 		b.Sum[1] += f[1]

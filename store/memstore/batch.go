@@ -17,7 +17,8 @@ type batch struct {
 	store   *Store
 	crashes int // Store.crashes when the batch was created
 	done    bool
-	entries map[store.Key]*store.Entry // the entries written by the batch; nil means removed
+	put     trie               // the entries that the batch has put
+	removed map[store.Key]bool // the keys that it has removed, and not put since
 	changes []func(*Store)
 }
 
@@ -41,7 +42,7 @@ func (b *batch) Get(key store.Key) (*store.Entry, error) {
 	if err := b.usable(); err != nil {
 		return nil, err
 	}
-	e, ok := b.entries[key]
+	e, ok := b.written(&key)
 	switch {
 	case !ok:
 		return b.store.Get(key)
@@ -51,24 +52,36 @@ func (b *batch) Get(key store.Key) (*store.Entry, error) {
 	return e, nil
 }
 
+// written reports whether the batch has changed key, and returns the new entry unless it has
+// removed the key.
+func (b *batch) written(key *store.Key) (*store.Entry, bool) {
+	if b.removed[*key] {
+		return nil, true
+	}
+	e := b.put.get(key)
+	return e, e != nil
+}
+
 func (b *batch) Put(e *store.Entry) error {
-	if err := b.set(e.Key, e); err != nil || e.Manifest == nil {
+	if err := b.change(func(s *Store) { s.set(&e.Key, e) }); err != nil {
 		return err
+	}
+	b.put = b.put.with(e)
+	delete(b.removed, e.Key)
+	if e.Manifest == nil {
+		return nil
 	}
 	return b.change(func(s *Store) { s.retain(e.Manifest.Upload, true) })
 }
 
-func (b *batch) Remove(key store.Key) error { return b.set(key, nil) }
-
-func (b *batch) set(key store.Key, e *store.Entry) error {
-	err := b.change(func(s *Store) { s.set(key, e) })
-	if err != nil {
+func (b *batch) Remove(key store.Key) error {
+	if err := b.change(func(s *Store) { s.set(&key, nil) }); err != nil {
 		return err
 	}
-	if b.entries == nil {
-		b.entries = map[store.Key]*store.Entry{}
+	if b.removed == nil {
+		b.removed = map[store.Key]bool{}
 	}
-	b.entries[key] = e
+	b.removed[key] = true
 	return nil
 }
 
@@ -118,12 +131,11 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 	if err := b.usable(); err != nil {
 		return nil, false, err
 	}
-	b.store.gcIndex.Scan(func(it item) bool {
-		e := it.entry
+	b.store.gcIndex.Scan(func(e *store.Entry) bool {
 		if !e.CanCollect(stable) {
 			return false
 		}
-		if current, changed := b.entries[e.Key]; changed && current != e {
+		if current, changed := b.written(&e.Key); changed && current != e {
 			return true
 		}
 		more = len(removed) >= limit
@@ -168,7 +180,8 @@ func (b *batch) Commit(sync bool) error {
 
 func (b *batch) Close() error {
 	b.done = true
-	b.entries = nil
+	b.put = trie{}
+	b.removed = nil
 	b.changes = nil
 	return nil
 }

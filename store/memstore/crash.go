@@ -30,7 +30,7 @@ func (s *Store) Crash() {
 // Copy returns an independent store with the state that s would have after a crash.
 func (s *Store) Copy() store.Store {
 	c := &Store{
-		snapshot: snapshot{s.entries.IsoCopy()},
+		snapshot: s.snapshot,
 		gcIndex:  s.gcIndex.IsoCopy(),
 		logs:     map[store.Origin]*log{},
 		vector:   s.vector.Clone(),
@@ -67,7 +67,7 @@ type failure struct {
 
 // BitRot simulates silent corruption. It replaces the entry of key with e, or removes it if e is
 // nil, without updating the digest.
-func (s *Store) BitRot(key store.Key, e *store.Entry) { s.replace(key, e) }
+func (s *Store) BitRot(key store.Key, e *store.Entry) { s.replace(&key, e) }
 
 // The methods below modify the committed state and record how Crash can undo each change. An undo
 // function takes the store as an argument, because Copy also runs it on copies of s.
@@ -129,39 +129,30 @@ func (s *Store) retain(u store.Upload, retained bool) {
 }
 
 // set stores e under key, or removes the key if e is nil, and updates the digest.
-func (s *Store) set(key store.Key, e *store.Entry) {
+func (s *Store) set(key *store.Key, e *store.Entry) {
 	i := key.Bucket()
 	bucket := s.digest.get(i)
 	old := s.replace(key, e)
-	bucket.Replace(old, e)
+	bucket.ReplaceUsing(s.shared.fingerprint, old, e)
 	s.setBucket(i, bucket)
 }
 
 // replace is like set, but leaves the digest alone. It returns the previous entry of key, or nil.
-func (s *Store) replace(key store.Key, e *store.Entry) *store.Entry {
-	s.frozen = nil
-	var replaced item
-	if e == nil {
-		replaced, _ = s.entries.Delete(item{key: new(key)})
-	} else {
-		replaced, _ = s.entries.Set(itemOf(e))
+func (s *Store) replace(key *store.Key, e *store.Entry) *store.Entry {
+	old := s.entries.get(key)
+	switch {
+	case e != nil:
+		s.entries = s.entries.with(e)
 		s.newest = clock.Later(s.newest, e.Version.Timestamp)
+	case old != nil:
+		s.entries = s.entries.without(key)
 	}
-	old := replaced.entry
 	s.save(func(s *Store) { s.replace(key, old) })
 	if hasGCTimestamp(old) {
-		s.gcIndex.Delete(replaced)
+		s.gcIndex.Delete(old)
 	}
 	if hasGCTimestamp(e) {
-		s.gcIndex.Set(itemOf(e))
+		s.gcIndex.Set(e)
 	}
 	return old
-}
-
-func hasGCTimestamp(e *store.Entry) bool {
-	if e == nil {
-		return false
-	}
-	_, ok := e.GCTimestamp()
-	return ok
 }

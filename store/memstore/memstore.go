@@ -6,7 +6,6 @@
 package memstore
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -19,16 +18,15 @@ import (
 // A Store is an in-memory replica. It stores entries by pointer, so the replicas in one simulation
 // share them.
 type Store struct {
-	snapshot       // the current entries
-	frozen   *tree // the copy of the entries that snapshots share; nil if the entries have changed since
-	gcIndex  *tree // the entries that have a GC timestamp, in that order
+	snapshot // the current entries
+	gcIndex  *gcIndex
 	logs     map[store.Origin]*log
 	vector   store.VersionVector
 	trimmed  store.VersionVector
 	digest   digest
 	newest   clock.Timestamp
 	metas    map[string][]byte
-	shared   Shared // nil if the store shares nothing
+	shared   *Shared // nil if the store shares nothing
 	staged   map[store.Upload]*staged
 	retained map[store.Upload]bool
 
@@ -45,36 +43,12 @@ var _ store.Store = (*Store)(nil)
 // New returns an empty store.
 func New() *Store {
 	return &Store{
-		snapshot: snapshot{newTree(byKey)},
-		gcIndex:  newTree(byGCTimestamp),
+		gcIndex:  newGCIndex(),
 		logs:     map[store.Origin]*log{},
 		metas:    map[string][]byte{},
 		staged:   map[store.Upload]*staged{},
 		retained: map[store.Upload]bool{},
 	}
-}
-
-// A Shared lets several stores keep a single copy of equal values of Batch.SetMeta. In a
-// simulation, every node saves the same list of members. The map has the last value that any store
-// saved under each name. The stores must all be used by the same goroutine.
-type Shared map[string][]byte
-
-// New returns an empty store that shares values with the other stores of s.
-func (s Shared) New() *Store {
-	st := New()
-	st.shared = s
-	return st
-}
-
-// intern returns value, or an equal slice that another store already has.
-func (s Shared) intern(name string, value []byte) []byte {
-	if last := s[name]; len(value) > 0 && bytes.Equal(last, value) {
-		return last
-	}
-	if s != nil {
-		s[name] = value
-	}
-	return value
 }
 
 // Rows implements store.Store.
@@ -139,9 +113,9 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.Scan(func(it item) bool {
-		if it.key.Bucket() == i {
-			found = append(found, it.entry)
+	s.entries.each(func(e *store.Entry) bool {
+		if e.Key.Bucket() == i {
+			found = append(found, e)
 		}
 		return true
 	})
@@ -154,21 +128,18 @@ func (s *Store) NewBatch() store.Batch {
 	return &batch{store: s, crashes: s.crashes}
 }
 
-// Snapshot implements store.Store. It takes constant time, because the tree is copy-on-write.
+// Snapshot implements store.Store. It takes constant time, because a trie is immutable.
 func (s *Store) Snapshot() (store.Snapshot, error) {
 	if err := s.usable(); err != nil {
 		return nil, err
 	}
-	if s.frozen == nil {
-		s.frozen = s.entries.IsoCopy()
-	}
-	return &snapshot{s.frozen}, nil
+	return &snapshot{entries: s.entries}, nil
 }
 
 // Close implements store.Store and frees the memory. To simulate a restart, call Crash instead.
 func (s *Store) Close() error {
 	err := s.usable()
-	*s = Store{}
+	*s = Store{snapshot: snapshot{closed: true}}
 	return err
 }
 

@@ -19,6 +19,18 @@ func TestContract(t *testing.T) {
 	})
 }
 
+// The stores of all runs share one cache of fingerprints, in which their entries displace each other.
+func TestContractOfSharedStores(t *testing.T) {
+	var shared memstore.Shared
+	storetest.Run(t, func(*testing.T) (store.Store, func() store.Store) {
+		s := shared.New()
+		return s, func() store.Store {
+			s.Crash()
+			return s
+		}
+	})
+}
+
 // A copy holds what a crash would leave, and is independent of the original.
 func TestCopy(t *testing.T) {
 	storetest.Run(t, func(*testing.T) (store.Store, func() store.Store) {
@@ -31,7 +43,7 @@ func TestCopy(t *testing.T) {
 }
 
 func TestSharedStoresKeepOneCopyOfEqualMetas(t *testing.T) {
-	shared := memstore.Shared{}
+	var shared memstore.Shared
 	var saved [][]byte
 	for _, value := range []string{"same", "same", "other"} {
 		s := shared.New()
