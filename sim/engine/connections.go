@@ -161,5 +161,5 @@ func (c *connections) recipient(m *machine, id store.NodeID) (int, bool) {
 // accepts reports whether m accepts the message in. Of two machines that run as the same node, it
 // listens only to the one to which it is connected.
 func (c *connections) accepts(m *machine, in *input) bool {
-	return c.peerIDs[m.index][in.other] == in.from || !c.fleet.machines[in.other].IsDuplicate()
+	return !c.fleet.machines[in.other].IsDuplicate() || c.peerIDs[m.index][in.other] == in.from
 }

@@ -15,14 +15,9 @@ type spreadMeter struct {
 	fleet *fleet
 
 	writes   []sim.PushedWrite
-	receipts map[store.Dot]receipts
-	lastPush time.Duration // when a write was last accepted, or a push of one arrived
-}
-
-// receipts says how one write has reached the machines so far.
-type receipts struct {
-	write int       // index into spreadMeter.writes
-	at    []receipt // by machine
+	numbers  map[store.Origin][]int32 // by sequence number: the index in writes plus one, or 0
+	receipts []receipt                // by write, then by machine
+	lastPush time.Duration            // when a write was last accepted, or a push of one arrived
 }
 
 // A receipt says how one write has reached one machine.
@@ -52,12 +47,18 @@ func (r *receipt) notePush(write *sim.PushedWrite, now time.Duration) {
 }
 
 func newSpreadMeter(e *env, fleet *fleet) *spreadMeter {
-	return &spreadMeter{env: e, fleet: fleet, receipts: map[store.Dot]receipts{}}
+	return &spreadMeter{env: e, fleet: fleet, numbers: map[store.Origin][]int32{}}
+}
+
+// receiptsOf returns the receipts of the write with that index, by machine.
+func (sm *spreadMeter) receiptsOf(write int) []receipt {
+	return sm.receipts[write*sm.cfg.Nodes:][:sm.cfg.Nodes]
 }
 
 // countWrite begins to follow a write that a machine has just accepted.
 func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
-	at := make([]receipt, sm.cfg.Nodes)
+	sm.receipts = append(sm.receipts, make([]receipt, sm.cfg.Nodes)...)
+	at := sm.receiptsOf(len(sm.writes))
 	nodes := 1
 	at[writer.index] = receipt{live: true, received: true, pushed: true}
 	for _, m := range sm.fleet.present {
@@ -66,24 +67,31 @@ func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
 			nodes++
 		}
 	}
-	sm.receipts[dot] = receipts{write: len(sm.writes), at: at}
 	sm.writes = append(sm.writes, sim.PushedWrite{At: sm.now, Nodes: nodes, Reached: make([]time.Duration, 1, nodes)})
+	numbers := sm.numbers[dot.Origin]
+	for uint64(len(numbers)) <= dot.Seq {
+		numbers = append(numbers, 0)
+	}
+	numbers[dot.Seq] = int32(len(sm.writes))
+	sm.numbers[dot.Origin] = numbers
 	sm.lastPush = sm.now
 }
 
 // countDelivery counts the writes of a batch that has arrived over l.
 func (sm *spreadMeter) countDelivery(l link, batch *gossip.LogBatch) {
 	isPush := batch.IsRumor || (batch.Kind != gossip.PulledBatch && sm.cfg.Strategy.IsRelay())
-	for seq := batch.From + 1; seq <= batch.Through(); seq++ {
-		r, known := sm.receipts[store.Dot{Origin: batch.Origin, Seq: seq}]
-		if !known {
+	numbers := sm.numbers[batch.Origin]
+	for seq := batch.From + 1; seq <= batch.Through() && seq < uint64(len(numbers)); seq++ {
+		write := int(numbers[seq]) - 1
+		if write < 0 {
 			continue
 		}
-		if again := r.at[l.to].noteArrival(); again {
+		at := sm.receiptsOf(write)
+		if again := at[l.to].noteArrival(); again {
 			sm.stats.Spread.Redundant++
 		}
-		if isPush && r.at[l.from].pushed {
-			r.at[l.to].notePush(&sm.writes[r.write], sm.now)
+		if isPush && at[l.from].pushed {
+			at[l.to].notePush(&sm.writes[write], sm.now)
 			sm.lastPush = sm.now
 		}
 	}
