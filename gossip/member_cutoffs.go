@@ -83,7 +83,7 @@ func (c *cutoffs) Clamp(vector store.VersionVector) store.VersionVector {
 	if len(epoch.Removed) == 0 {
 		return vector
 	}
-	var clamped store.VersionVector
+	clamped := make(store.VersionVector, 0, len(vector))
 	for _, dot := range vector {
 		if cutoff, hasCutoff := epoch.Cutoff(dot.Origin); hasCutoff {
 			dot.Seq = min(dot.Seq, cutoff)

@@ -24,11 +24,15 @@ type VersionVector []Dot
 // it compares.
 const maxLinear = 64
 
+// linearRest is the length to which a binary search narrows a longer list. Such lists are rarely in
+// the processor's cache, so reading less of them pays.
+const linearRest = 12
+
 // index returns the index of o, or -1 if v does not list it. It is the most frequently called
 // function of the store.
 func (v VersionVector) index(o *Origin) int {
 	from, to := 0, len(v)
-	for to-from > maxLinear {
+	for to-from > linearRest && len(v) > maxLinear {
 		if middle := (from + to) / 2; o.before(&v[middle].Origin) {
 			to = middle
 		} else {

@@ -70,7 +70,7 @@ func (t *Table) Poll(now clock.Reading) []store.NodeID {
 	if !t.polls.isDue(now.Mono, current) {
 		return nil
 	}
-	return slices.DeleteFunc(t.peers.IDs(), func(id store.NodeID) bool {
+	return slices.DeleteFunc(slices.Clone(t.peers.IDs()), func(id store.NodeID) bool {
 		i, known := t.find(id)
 		return known && now.Mono-t.readings[i].heardAt < lifetime/2 && !t.contradicts(t.readings[i].offset(now))
 	})

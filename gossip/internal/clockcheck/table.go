@@ -12,7 +12,7 @@ import (
 // Peers lists the connected peers.
 type Peers interface {
 	Len() int
-	IDs() []store.NodeID // the caller owns the result
+	IDs() []store.NodeID // the caller must not modify the result
 }
 
 // A Table stores what this node knows about the wall clocks of its peers.
