@@ -183,3 +183,22 @@ func TestFindAmongFewAndMany(t *testing.T) {
 		}
 	}
 }
+
+func TestSeek(t *testing.T) {
+	v := store.VersionVector{{Origin: origin("b", 1), Seq: 1}, {Origin: origin("b", 3), Seq: 2}, {Origin: origin("d", 1), Seq: 3}}
+	for _, tt := range []struct {
+		origin store.Origin
+		left   int
+		found  bool
+	}{
+		{origin("a", 1), 3, false},
+		{origin("b", 1), 3, true},
+		{origin("b", 2), 2, false},
+		{origin("d", 1), 1, true},
+		{origin("e", 1), 0, false},
+	} {
+		if rest, found := v.Seek(&tt.origin); len(rest) != tt.left || found != tt.found {
+			t.Errorf("Seek(%v) = %v, %t, want the last %d dots, %t", tt.origin, rest, found, tt.left, tt.found)
+		}
+	}
+}
