@@ -53,14 +53,14 @@ func (l *testLink) send(from, to, size int) gossip.Message {
 
 // runUntil processes the events of the link up to the time end, and discards all other events.
 func (l *testLink) runUntil(end time.Duration) {
-	for len(l.queue.heap) > 0 && l.queue.heap[0].at <= end {
+	for l.queue.peek() != nil && l.queue.peek().at <= end {
 		e := l.queue.pop()
 		l.now = e.at
 		if e.kind == sim.StreamReset {
 			l.resets++
 		}
 		if e.kind == sim.LinkReady || e.kind == sim.StreamReset {
-			l.dispatch(&e)
+			l.dispatch(e)
 		}
 	}
 	l.now = end

@@ -8,12 +8,10 @@ import (
 
 // An event is one thing that happens at one moment.
 type event struct {
-	at time.Duration
-	// tiebreak orders events that have the same time. It is a random number derived from the seed
-	// and the identity of the event, so different seeds explore different orders, and removing a
-	// fault does not change the order.
-	tiebreak uint64
-	// order is the order of insertion, which breaks any remaining tie.
+	at    time.Duration
+	seed  uint64 // the noise seed at the time when the event was scheduled
+	drawn uint64 // the result of tiebreak, or 0 if no tie has needed it yet
+	// order is the order of insertion, which breaks a tie that tiebreak leaves.
 	order   uint64
 	kind    sim.Kind
 	phase   sim.Phase // of a request or a response for a quorum
@@ -35,13 +33,28 @@ func (e *event) identity() uint64 {
 	return e.id
 }
 
+// tiebreak orders events that have the same time. It is a random number derived from the seed and
+// the identity of the event, so different seeds explore different orders, and removing a fault does
+// not change the order.
+func (e *event) tiebreak() uint64 {
+	if e.drawn == 0 {
+		e.drawn = sim.Rand(e.seed, "tie", uint64(e.kind), uint64(e.machine), uint64(e.other), e.identity())
+	}
+	return e.drawn
+}
+
 // A queue stores the future events, in a heap with the earliest event on top.
 //
 // A large cluster has tens of thousands of events in the queue, so the time goes into cache misses.
 // The heap therefore stores each event's time next to its pointer, and gives each element four
 // children, which share a cache line. Package container/heap does not allow that.
+//
+// Most events schedule another one that is due very soon, such as the end of a step. So pop leaves
+// the top of the heap vacant, and the next push begins there instead of at the bottom.
 type queue struct {
 	heap   []queued
+	vacant bool   // heap[0] has been popped
+	popped *event // the latest result of pop
 	pushed uint64
 	spare  []*event // reused, because events would otherwise be a tenth of all allocations
 }
@@ -58,10 +71,12 @@ func (a queued) before(b queued) bool {
 }
 
 func (e *event) winsTie(other *event) bool {
-	return e.tiebreak < other.tiebreak || (e.tiebreak == other.tiebreak && e.order < other.order)
+	a, b := e.tiebreak(), other.tiebreak()
+	return a < b || (a == b && e.order < other.order)
 }
 
-func (q *queue) push(e event) {
+// push adds a copy of e.
+func (q *queue) push(e *event) {
 	if len(q.spare) == 0 {
 		q.spare = append(q.spare, new(event))
 	}
@@ -69,8 +84,12 @@ func (q *queue) push(e event) {
 	added := queued{at: e.at, event: q.spare[last]}
 	q.spare = q.spare[:last]
 	q.pushed++
-	*added.event = e
+	*added.event = *e
 	added.event.order = q.pushed
+	if q.vacant {
+		q.fillTop(added)
+		return
+	}
 
 	hole := len(q.heap)
 	q.heap = append(q.heap, added)
@@ -85,30 +104,49 @@ func (q *queue) push(e event) {
 	q.heap[hole] = added
 }
 
-// pop removes the earliest event. The queue must not be empty.
-func (q *queue) pop() event {
-	first := q.heap[0].event
-	size := len(q.heap) - 1
-	moved := q.heap[size]
+// peek returns the earliest event, or nil if there is none.
+func (q *queue) peek() *event {
+	if q.vacant {
+		last := len(q.heap) - 1
+		q.fillTop(q.heap[last]) // the copy at the end stays there, because it is not before itself
+		q.heap = q.heap[:last]
+	}
+	if len(q.heap) == 0 {
+		return nil
+	}
+	return q.heap[0].event
+}
+
+// pop removes the earliest event, which is valid until the next pop. The queue must not be empty.
+func (q *queue) pop() *event {
+	if q.popped != nil {
+		q.spare = append(q.spare, q.popped)
+	}
+	q.popped = q.peek()
+	q.vacant = true
+	return q.popped
+}
+
+// fillTop puts moved at the vacant top of the heap, and lets it sink to its place.
+func (q *queue) fillTop(moved queued) {
+	q.vacant = false
+	heap := q.heap
 	hole := 0
 	for {
 		child := hole*heapChildren + 1
-		if child >= size {
+		if child >= len(heap) {
 			break
 		}
-		for i, end := child+1, min(child+heapChildren, size); i < end; i++ {
-			if q.heap[i].before(q.heap[child]) {
+		for i, end := child+1, min(child+heapChildren, len(heap)); i < end; i++ {
+			if heap[i].before(heap[child]) {
 				child = i
 			}
 		}
-		if !q.heap[child].before(moved) {
+		if !heap[child].before(moved) {
 			break
 		}
-		q.heap[hole] = q.heap[child]
+		heap[hole] = heap[child]
 		hole = child
 	}
-	q.heap[hole] = moved
-	q.heap = q.heap[:size]
-	q.spare = append(q.spare, first)
-	return *first
+	heap[hole] = moved
 }

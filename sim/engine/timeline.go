@@ -14,12 +14,13 @@ type timeline struct {
 }
 
 func (t *timeline) schedule(e event) {
-	e.tiebreak = t.noise("tie", uint64(e.kind), uint64(e.machine), uint64(e.other), e.identity())
-	t.queue.push(e)
+	e.seed = t.noiseSeed
+	t.queue.push(&e)
 }
 
-// nextEvent removes the earliest event, and advances the time to it.
-func (t *timeline) nextEvent() event {
+// nextEvent removes the earliest event, and advances the time to it. The event is valid until the
+// next call.
+func (t *timeline) nextEvent() *event {
 	e := t.queue.pop()
 	t.now = e.at
 	return e

@@ -126,7 +126,7 @@ func (w *World) ClockErrors() []time.Duration {
 }
 
 // NextStepAt returns the time of the next step. The run must not have ended.
-func (w *World) NextStepAt() time.Duration { return w.queue.heap[0].at }
+func (w *World) NextStepAt() time.Duration { return w.queue.peek().at }
 
 // ResolvedLag returns how far the resolved timestamp of each machine is behind the true time. It is
 // 0 for a machine that has none, because it is down or not ready yet.

@@ -92,8 +92,7 @@ func (b *batch) Log(origin store.Origin, row store.Row) error {
 		return fmt.Errorf("log %v: %w", origin, errSeq)
 	}
 	return b.change(func(s *Store) {
-		s.saveLog(origin)
-		s.log(origin).add(row)
+		s.logToChange(origin).add(row)
 		s.newest = clock.Later(s.newest, row.Timestamp)
 	})
 }
@@ -104,15 +103,14 @@ func (b *batch) SetSeq(origin store.Origin, seq uint64) error {
 
 func (b *batch) Trim(origin store.Origin, seq uint64) error {
 	return b.change(func(s *Store) {
-		s.saveLog(origin)
-		s.log(origin).trim(seq)
+		s.logToChange(origin).trim(seq)
 		s.setTrimmed(origin, max(seq, s.trimmed.At(origin)))
 	})
 }
 
 func (b *batch) RemoveOrigin(origin store.Origin) error {
 	return b.change(func(s *Store) {
-		s.saveLog(origin)
+		s.logToChange(origin)
 		delete(s.logs, origin)
 		s.setSeq(origin, 0)
 		s.setTrimmed(origin, 0)

@@ -84,14 +84,20 @@ func (s *Store) save(undo func(*Store)) {
 	}
 }
 
-// saveLog records how to restore the log of o. One copy undoes all unsynced changes to that log.
-func (s *Store) saveLog(o store.Origin) {
-	if s.undo == nil || slices.Contains(s.savedLogs, o) {
-		return
+// logToChange returns the log of o, and records how to restore it. One copy undoes all unsynced
+// changes to that log.
+func (s *Store) logToChange(o store.Origin) *log {
+	l := s.logs[o]
+	if l == nil {
+		l = &log{}
+		s.logs[o] = l
 	}
-	s.savedLogs = append(s.savedLogs, o)
-	old := s.log(o).copy()
-	s.save(func(s *Store) { s.logs[o] = old.copy() })
+	if s.undo != nil && !slices.Contains(s.savedLogs, l) {
+		s.savedLogs = append(s.savedLogs, l)
+		old := l.copy()
+		s.save(func(s *Store) { s.logs[o] = old.copy() })
+	}
+	return l
 }
 
 func (s *Store) setSeq(o store.Origin, seq uint64) {

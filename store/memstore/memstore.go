@@ -33,7 +33,7 @@ type Store struct {
 	// undo holds the functions that restore the state of the last synced commit when they are run
 	// in reverse order. It is nil if all commits are synced.
 	undo      []func(*Store)
-	savedLogs []store.Origin // the logs for which undo already has a copy
+	savedLogs []*log // the logs for which undo already has a copy
 	failure   failure
 	crashes   int // counts crashes, each of which invalidates the open batches
 }
@@ -61,6 +61,9 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, l.base)
 	}
 	var rows []store.Row
+	if after < l.end() && limit > 0 {
+		rows = make([]store.Row, 0, min(l.end()-after, uint64(limit)))
+	}
 	for seq := after + 1; seq > after && len(rows) < limit; seq++ { // the first condition stops at an overflow
 		r, ok := l.row(seq)
 		if !ok && seq <= s.vector.At(origin) {
@@ -141,13 +144,4 @@ func (s *Store) Close() error {
 	err := s.usable()
 	*s = Store{snapshot: snapshot{closed: true}}
 	return err
-}
-
-func (s *Store) log(origin store.Origin) *log {
-	l := s.logs[origin]
-	if l == nil {
-		l = &log{}
-		s.logs[origin] = l
-	}
-	return l
 }
