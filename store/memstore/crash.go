@@ -27,7 +27,8 @@ func (s *Store) Crash() {
 	})
 }
 
-// Copy returns an independent store with the state that s would have after a crash.
+// Copy returns an independent store with the state that s would have after a crash. It belongs to
+// the same Shared, and therefore to the same goroutine.
 func (s *Store) Copy() store.Store {
 	c := &Store{
 		snapshot: s.snapshot,
@@ -38,6 +39,7 @@ func (s *Store) Copy() store.Store {
 		digest:   s.digest.clone(),
 		newest:   s.newest,
 		metas:    maps.Clone(s.metas),
+		shared:   s.shared,
 		staged:   map[store.Upload]*staged{},
 		retained: maps.Clone(s.retained),
 		undo:     s.undo,
@@ -148,6 +150,9 @@ func (s *Store) replace(key *store.Key, e *store.Entry) *store.Entry {
 	old := s.entries.get(key)
 	switch {
 	case e != nil:
+		if old == nil {
+			s.shared.addKey(*key)
+		}
 		s.entries = s.entries.with(e)
 		s.newest = clock.Later(s.newest, e.Version.Timestamp)
 	case old != nil:

@@ -6,7 +6,6 @@
 package memstore
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,7 +25,7 @@ type Store struct {
 	digest   digest
 	newest   clock.Timestamp
 	metas    map[string][]byte
-	shared   *Shared // nil if the store shares nothing
+	shared   *Shared
 	staged   map[store.Upload]*staged
 	retained map[store.Upload]bool
 
@@ -41,15 +40,7 @@ type Store struct {
 var _ store.Store = (*Store)(nil)
 
 // New returns an empty store.
-func New() *Store {
-	return &Store{
-		gcIndex:  newGCIndex(),
-		logs:     map[store.Origin]*log{},
-		metas:    map[string][]byte{},
-		staged:   map[store.Upload]*staged{},
-		retained: map[store.Upload]bool{},
-	}
-}
+func New() *Store { return new(Shared).New() }
 
 // Rows implements store.Store.
 func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
@@ -110,19 +101,17 @@ func (s *Store) Meta(name string) ([]byte, error) { return s.metas[name], s.usab
 // Digest implements store.Store.
 func (s *Store) Digest() ([]store.Bucket, error) { return s.digest.all(), s.usable() }
 
-// Bucket implements store.Store. It scans every entry.
+// Bucket implements store.Store.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 	if err := s.usable(); err != nil {
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.each(func(e *store.Entry) bool {
-		if e.Key.Bucket() == i {
+	for _, k := range s.shared.keys[i] {
+		if e := s.entries.get(&k.key); e != nil {
 			found = append(found, e)
 		}
-		return true
-	})
-	slices.SortStableFunc(found, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Hash(), b.Key.Hash()) })
+	}
 	return found, nil
 }
 
