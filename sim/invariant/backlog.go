@@ -89,9 +89,7 @@ func (c *checker) writtenBefore(a *ack, period time.Duration) (bytes int64) {
 		if w == nil || w.at <= a.at-period {
 			break
 		}
-		if w.entry != nil {
-			bytes += int64(len(w.entry.Value))
-		}
+		bytes += int64(w.valueBytes)
 	}
 	return bytes
 }

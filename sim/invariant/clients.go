@@ -17,20 +17,13 @@ import (
 // This file records the history that clients observed. Package consistency checks it once, when the
 // run ends.
 
-// A clientHistory is the history of all client operations. A node's number in it is the index of
-// its machine.
-type clientHistory struct {
-	consistency.History
-	asked  map[sim.OperationID]sessionWrite // the writes of sessions that have no version yet
-	writes []*clientWrite                   // added to the history at the end, when their outcomes are known
-}
-
 // A clientWrite is a write that has been assigned a version. Its outcome is unknown until its node
 // replies.
 type clientWrite struct {
 	consistency.Op
 	id        sim.OperationID
 	bookmark  store.Bookmark // the bookmark in the request
+	number    uint32         // that it should have in the history of the run; see clientHistory.add
 	replySeen bool           // the session received the reply before giving up
 	farAhead  bool           // its timestamp is ahead of the true time by more than the maximum skew
 	// byDuplicate is set if one of two machines that ran as the same node acknowledged the write.
@@ -42,6 +35,8 @@ type clientWrite struct {
 	// members are those of the latest epoch that any node had adopted when the write was made.
 	members []membership.Member
 }
+
+func (w *clientWrite) isAcknowledged() bool { return w.Outcome == consistency.OK }
 
 // followedSessions is the number of writing sessions whose causal dependencies package consistency
 // tracks, which limits its memory. The bookmarks of all sessions are still checked, by
@@ -74,10 +69,7 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	if h == nil {
 		return
 	}
-	shown := versionOf(e)
-	if e == nil {
-		shown = c.newestCollectable(h, m.ReadView().Stable)
-	}
+	shown := c.versionShown(m, h, e)
 	own := regionKey{region: c.cfg.Topology.Home[m.Index()], key: h}
 	if stale.atMost == 0 && c.newestRegionAck[own].Compare(shown) <= 0 {
 		return // it claims nothing about the writes of other regions, however many of them it misses
@@ -105,8 +97,16 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	}
 	op.StalenessOfRegion = stale.ofRegion
 	if op.Region || op.Staleness > 0 {
-		c.clients.Add(op)
+		c.clients.add(op, unrecorded)
 	}
+}
+
+// versionShown returns the newest version that can explain why m responds with e, which may be nil.
+func (c *checker) versionShown(m sim.Machine, h *keyHistory, e *store.Entry) store.Version {
+	if e == nil {
+		return c.newestCollectable(h, m.ReadView().Stable)
+	}
+	return e.Version
 }
 
 // newestCollectable returns the newest version of a key that may have been garbage collected at the
@@ -142,43 +142,18 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 		op.Session = asked.session
 		op.Invoked = asked.at
 	}
-	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark, members: c.epoch.Members}
+	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark, number: unrecorded, members: c.epoch.Members}
 	c.clients.writes = append(c.clients.writes, c.writes[w.Version])
-}
-
-// addWrites adds the writes to the history. If a session gave up before the reply arrived, the
-// session cannot rely on its write, but the region that acknowledged it must still show it. Such a
-// write is added twice: with an unknown outcome in the session, and with its real outcome outside
-// any session.
-func (h *clientHistory) addWrites() {
-	for _, w := range h.writes {
-		op := w.Op
-		if op.Session != consistency.NoSession && !w.replySeen {
-			unknown := op
-			unknown.Outcome = consistency.Info
-			op.Session = consistency.NoSession
-			h.Add(unknown)
-			h.AddApplied(op.Node, h.Key(op.Key), op.Version, int64(op.Returned))
-		}
-		h.Add(op)
-	}
-	// checkClients can run twice: when a step stops the run, and again if that step then violates
-	// an invariant.
-	h.writes = nil
 }
 
 // checkClients checks the clients' history at the end of the run. The earliest violation in that
 // history replaces any other violation, because it happened first.
 func (c *checker) checkClients() {
-	h := &c.clients
-	if h.Len() == 0 && !slices.ContainsFunc(h.writes, func(w *clientWrite) bool { return w.Session != consistency.NoSession }) {
-		return // there are neither sessions nor claims to check
+	c.clients.closeWrites(func(*clientWrite) bool { return true })
+	if !c.clients.hasClaims {
+		return
 	}
-	topology := c.cfg.Topology
-	for machine, region := range topology.Home {
-		h.Node(string(topology.NodeID(machine)), topology.Regions[region])
-	}
-	h.addWrites()
+	h := c.clients.assemble(c.cfg.Topology)
 	index := h.Index(consistency.Options{Writers: followedSessions})
 
 	guarantees := map[consistency.Property]string{
@@ -189,7 +164,7 @@ func (c *checker) checkClients() {
 	var found []*sim.Violation
 	for _, f := range slices.Concat(index.Sessions(), index.ResponseClaims()) {
 		if guarantee := guarantees[f.Property]; guarantee != "" && !f.Holds() {
-			found = append(found, c.violationOf(guarantee, &f))
+			found = append(found, c.violationOf(guarantee, h, &f))
 		}
 	}
 	if found != nil {
@@ -200,8 +175,8 @@ func (c *checker) checkClients() {
 func keyOf(op consistency.Op) store.Key { return store.Key{Namespace: sim.Namespace, Name: op.Key} }
 
 // violationOf converts a finding to a violation that describes the offending operation.
-func (c *checker) violationOf(guarantee string, f *consistency.Finding) *sim.Violation {
-	op := c.clients.Op(f.Witness[len(f.Witness)-1])
+func (c *checker) violationOf(guarantee string, h *consistency.History, f *consistency.Finding) *sim.Violation {
+	op := h.Op(f.Witness[len(f.Witness)-1])
 	missing := &sim.MissingWrite{
 		Machine: int(op.Node),
 		Key:     keyOf(op),

@@ -215,10 +215,19 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 	conflicts := &c.state[m.Index()].conflicts
 	loser, winner := c.contexts[e.Loser], c.contexts[e.Winner]
+	if w, seq := c.forgottenWrite(e.Loser); w != nil { // it has arrived again
+		loser = writeContext{seq: seq, lost: w.lost}
+		w.lost = true
+	} else {
+		marked := loser
+		marked.lost = true
+		c.contexts[e.Loser] = marked
+	}
 	if !loser.lost {
-		loser.lost = true
-		c.contexts[e.Loser] = loser
 		c.stats.Conflicts++
+	}
+	if w, _ := c.forgottenWrite(e.Winner); w != nil {
+		c.violated(sim.ConflictsReported, m, "reports that %v of %v has won, although it has long had a newer write", e.Winner, e.Key)
 	}
 	conflicts.lost[e.Loser] = true
 	conflicts.recent = append(conflicts.recent, e)

@@ -32,6 +32,7 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 	if w := c.writes[r.Version]; w.Local { // a retry may be acknowledged at a higher level than the first attempt
 		w.Outcome = consistency.OK
 		w.Returned = c.cluster.Now()
+		w.number = c.clients.nextNumber()
 		w.Local = r.Ack == node.AckLocal
 	}
 	a := ack{at: c.cluster.Now(), writeID: writeID{r.Version, r.Seq}, key: h}

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"math"
 	"time"
 
 	"hearsay/sim"
@@ -28,7 +29,9 @@ type boundCursor struct {
 }
 
 func NewMeter() *Meter {
-	return &Meter{checker: newChecker(), cursors: map[int]boundCursor{}, steppedAt: map[int]time.Duration{}}
+	c := newChecker()
+	c.forgetting.minWrites = math.MaxInt // the counts need all acknowledgements
+	return &Meter{checker: c, cursors: map[int]boundCursor{}, steppedAt: map[int]time.Duration{}}
 }
 
 // Pairs returns the number of all pairs.

@@ -69,6 +69,9 @@ func (c *checker) checkResurrection(m sim.Machine, e *store.Entry) {
 		c.violated(sim.NoResurrection, m, "shows %s again, although it was superseded by %v, which may have been garbage collected",
 			c.describe(e), h.collectable)
 	}
+	if !view.NeedsSnapshot {
+		c.checkAboveFloor(sim.NoResurrection, m, h, e.Version)
+	}
 }
 
 // checkAfterSnapshot checks every entry of m when it has finished installing a snapshot.

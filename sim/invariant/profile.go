@@ -24,6 +24,10 @@ type lastGet struct {
 
 // Answered checks the response that a profile gives for one key.
 func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
+	stale := versionOf(a.Entry) != versionOf(shows(m, a.Key))
+	if h := c.keys[a.Key]; stale && h != nil {
+		c.checkAboveFloor(sim.PropagationBound, m, h, c.versionShown(m, h, a.Entry))
+	}
 	deleted := a.Entry == nil || a.Entry.Tombstone
 	switch {
 	case a.Live && deleted:
@@ -40,7 +44,7 @@ func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
 	if !a.List {
 		c.checkCache(m, a)
 	}
-	if versionOf(a.Entry) != versionOf(shows(m, a.Key)) {
+	if stale {
 		c.checkStaleAnswer(m, a)
 	}
 }
@@ -52,6 +56,7 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	last := gets[a.Key]
 	if a.CacheStatus != "HIT" {
 		gets[a.Key] = lastGet{version: versionOf(a.Entry), filled: a.Now, ttl: a.CacheTTL}
+		c.forgetting.cacheTTL = max(c.forgetting.cacheTTL, a.CacheTTL)
 		return
 	}
 	last.ttl = min(last.ttl, a.CacheTTL)

@@ -30,6 +30,7 @@ type restoreHistory struct {
 
 	// These are for returned_writes.go.
 	acceptances map[store.Version]acceptance
+	lastOrder   int // of the latest acceptance
 	removals    map[store.NodeID]removal
 	restartedAt map[int]time.Duration // by machine: when it last started a node that had run before
 }
@@ -140,7 +141,8 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	h := &c.restores
 	earlier := h.accepted[w.Key]
 	h.accepted[w.Key] = append(earlier, w.Version)
-	h.acceptances[w.Version] = acceptance{order: len(h.acceptances) + 1, at: c.cluster.Now(), machine: m.Index(), replaced: w.Shown}
+	h.lastOrder++
+	h.acceptances[w.Version] = acceptance{order: h.lastOrder, at: c.cluster.Now(), machine: m.Index(), replaced: w.Shown}
 	if w.Source == nil {
 		return
 	}

@@ -78,10 +78,12 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", c.describe(e))
 			return
 		}
-		if known.entry == nil {
-			known.entry = e
+		if known.entry == nil && !known.forgotten {
+			known.setEntry(e)
 		}
-		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || !sameEntry(known.entry, e) {
+		// The content of a forgotten write cannot matter, because showing it is a violation.
+		sameContent := known.forgotten || sameEntry(known.entry, e)
+		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || !sameContent {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else",
 				c.describe(e), e.Seq)
 		}

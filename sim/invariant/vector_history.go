@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -53,4 +54,14 @@ func (h *vectorHistory) at(when time.Duration) (vector store.VersionVector, stab
 		stable = change.stable
 	}
 	return vector, stable
+}
+
+// forgetBefore merges the changes until a time into one.
+func (h *vectorHistory) forgetBefore(when time.Duration) {
+	if len(h.changes) == 0 {
+		return
+	}
+	vector, stable := h.at(when)
+	rest := slices.DeleteFunc(h.changes, func(change vectorChange) bool { return change.at <= when })
+	h.changes = slices.Insert(rest, 0, vectorChange{at: when, moved: vector, stable: stable})
 }
