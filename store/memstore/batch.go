@@ -91,9 +91,13 @@ func (b *batch) Log(origin store.Origin, row store.Row) error {
 	if row.Seq == 0 {
 		return fmt.Errorf("log %v: %w", origin, errSeq)
 	}
+	if err := b.usable(); err != nil {
+		return err
+	}
+	seq, ln := row.Seq, b.store.shared.lineOf(row)
 	return b.change(func(s *Store) {
-		s.logToChange(origin).add(row)
-		s.newest = clock.Later(s.newest, row.Timestamp)
+		s.logToChange(origin).add(seq, ln)
+		s.newest = clock.Later(s.newest, ln.timestamp)
 	})
 }
 

@@ -12,11 +12,12 @@ import (
 // and the map ahead has the rows that arrived out of order.
 type log struct {
 	base  uint64 // the rows up to this sequence number have been trimmed
-	lines []line
-	ahead map[uint64]line // nil when empty
+	lines []*line
+	ahead map[uint64]*line // nil when empty
 }
 
-// A line is a row without its sequence number. Its key shares memory with the key of the entry.
+// A line is a row without its sequence number. It is immutable, so the stores of a Shared can
+// point to the same one.
 type line struct {
 	key       store.Key
 	timestamp clock.Timestamp
@@ -30,26 +31,28 @@ func (l *log) row(seq uint64) (store.Row, bool) {
 		ln = l.lines[seq-l.base-1]
 		ok = true
 	}
-	return store.Row{Seq: seq, Key: ln.key, Timestamp: ln.timestamp}, ok
+	if !ok {
+		return store.Row{}, false
+	}
+	return store.Row{Seq: seq, Key: ln.key, Timestamp: ln.timestamp}, true
 }
 
-func (l *log) add(r store.Row) {
+func (l *log) add(seq uint64, ln *line) {
 	next := l.end() + 1
-	ln := line{key: r.Key, timestamp: r.Timestamp}
 	switch {
-	case r.Seq <= l.base:
+	case seq <= l.base:
 		return
-	case r.Seq < next:
-		if i := r.Seq - l.base - 1; l.lines[i] != ln {
+	case seq < next:
+		if i := seq - l.base - 1; *l.lines[i] != *ln {
 			l.lines = slices.Clone(l.lines) // an undo function may share the slice
 			l.lines[i] = ln
 		}
 		return
-	case r.Seq > next:
+	case seq > next:
 		if l.ahead == nil {
-			l.ahead = map[uint64]line{}
+			l.ahead = map[uint64]*line{}
 		}
-		l.ahead[r.Seq] = ln
+		l.ahead[seq] = ln
 		return
 	}
 	l.lines = append(l.lines, ln)
@@ -95,7 +98,7 @@ func (l *log) trim(seq uint64) {
 	// A copy frees the memory of the trimmed rows.
 	l.lines = slices.Clone(l.lines[n:])
 	l.base = seq
-	maps.DeleteFunc(l.ahead, func(s uint64, _ line) bool { return s <= seq })
+	maps.DeleteFunc(l.ahead, func(s uint64, _ *line) bool { return s <= seq })
 	l.join()
 }
 

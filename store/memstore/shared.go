@@ -5,15 +5,17 @@ import (
 	"cmp"
 	"slices"
 
+	"hearsay/clock"
 	"hearsay/store"
 )
 
 // A Shared lets the stores of a simulation share memory and work, because all of them save the same
-// list of members and have the same entries. The stores must all be used by the same goroutine. The
-// zero value is ready to use.
+// list of members and have the same entries and logs. The stores must all be used by the same
+// goroutine. The zero value is ready to use.
 type Shared struct {
 	metas        map[string][]byte // the last value that any store saved under each name
-	fingerprints [1 << fingerprintBits]fingerprinted
+	fingerprints [1 << slotBits]fingerprinted
+	lines        [1 << slotBits]*line
 	// keys has every key that any store has ever had, by bucket and in the order of Store.Bucket.
 	keys map[int][]hashedKey
 }
@@ -30,9 +32,15 @@ func (a hashedKey) compare(b hashedKey) int {
 	return a.key.Compare(b.key)
 }
 
-// fingerprintBits allows for the writes that are spreading at one time, and for the entries that
+// slotBits sizes the caches for the writes that are spreading at one time, and for the entries that
 // they replace. Nothing depends on the exact value.
-const fingerprintBits = 10
+const slotBits = 10
+
+// slotOf returns the place in a cache for the write with that timestamp and sequence number.
+func slotOf(t clock.Timestamp, seq uint64) uint64 {
+	const goldenRatio = 0x9e3779b97f4a7c15 // for Fibonacci hashing
+	return (uint64(t.Wall) + seq) * goldenRatio >> (64 - slotBits)
+}
 
 type fingerprinted struct {
 	entry       *store.Entry
@@ -76,10 +84,19 @@ func (s *Shared) intern(name string, value []byte) []byte {
 // fingerprint returns e.Fingerprint(), from a cache. Entries are immutable, so nothing in that
 // cache becomes invalid.
 func (s *Shared) fingerprint(e *store.Entry) store.Fingerprint {
-	const goldenRatio = 0x9e3779b97f4a7c15 // for Fibonacci hashing
-	slot := &s.fingerprints[(uint64(e.Version.Timestamp.Wall)+e.Seq)*goldenRatio>>(64-fingerprintBits)]
+	slot := &s.fingerprints[slotOf(e.Version.Timestamp, e.Seq)]
 	if slot.entry != e {
 		*slot = fingerprinted{entry: e, fingerprint: e.Fingerprint()}
 	}
 	return slot.fingerprint
+}
+
+// lineOf returns the line for row, which is usually the one that another store already has.
+func (s *Shared) lineOf(row store.Row) *line {
+	want := line{key: row.Key, timestamp: row.Timestamp}
+	slot := &s.lines[slotOf(row.Timestamp, row.Seq)]
+	if *slot == nil || **slot != want {
+		*slot = new(want)
+	}
+	return *slot
 }
