@@ -1,5 +1,7 @@
 package scenario
 
+import "math"
+
 // Unlike those of the standard library, these functions return the same bits on every processor.
 // Converting each product to float64 prevents the compiler from fusing a multiplication with an
 // addition.
@@ -61,18 +63,21 @@ func cosine(x float64) float64 {
 
 func sine(x float64) float64 { return cosine(x - pi/2) }
 
-// arccosine returns an angle from 0 to pi.
+// arccosine returns an angle from 0 to pi. It sums the series of the arctangent for a sixteenth of
+// that angle, whose tangent is below 0.2. A square root has the same bits on every processor.
 func arccosine(x float64) float64 {
-	low, high := 0.0, pi
-	for range bisections {
-		middle := (low + high) / 2
-		if cosine(middle) > x {
-			low = middle
-		} else {
-			high = middle
-		}
+	x = min(max(x, -1), 1)
+	t := math.Sqrt((1-x)/2) / (1 + math.Sqrt((1+x)/2)) // the tangent of a quarter of the angle
+	for range 2 {
+		t /= 1 + math.Sqrt(1+float64(t*t))
 	}
-	return low
+	square := float64(t * t)
+	sum, power := 0.0, t
+	for n := 1; n < 2*seriesTerms; n += 2 {
+		sum += power / float64(n)
+		power = -float64(power * square)
+	}
+	return float64(16 * sum)
 }
 
 // normalQuantile is the quantile function of the standard normal distribution.

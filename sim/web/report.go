@@ -17,7 +17,7 @@ func Report(data []byte) ([]byte, error) {
 		return nil, err
 	}
 	var packed bytes.Buffer
-	w, err := flate.NewWriter(&packed, flate.BestCompression)
+	w, err := flate.NewWriter(&packed, flate.DefaultCompression)
 	if err == nil {
 		_, err = w.Write(data)
 		err = errors.Join(err, w.Close())
