@@ -3,6 +3,8 @@ package store
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"math/bits"
+	"slices"
 
 	"hearsay/clock"
 )
@@ -49,6 +51,76 @@ func (b *Bucket) ReplaceUsing(fingerprint func(*Entry) Fingerprint, old, new *En
 		b.Sum[1] += f[1]
 		b.Newest = clock.Later(b.Newest, new.Version.Timestamp)
 	}
+}
+
+// A Digest has the buckets of a replica. The zero value has only empty buckets.
+//
+// It stores only the buckets that are in use, that is, that were ever set. A simulation may have a
+// thousand replicas with a few keys each, and compares them often.
+type Digest struct {
+	groups [Buckets / groupSize]bucketGroup
+}
+
+// A bucketGroup has groupSize consecutive buckets.
+type bucketGroup struct {
+	inUse   uint64   // one bit for each bucket
+	buckets []Bucket // those that are in use, in order
+}
+
+const groupSize = 64
+
+// find returns the group of bucket i, and where in the group's slice that bucket belongs.
+func (d *Digest) find(i int) (g *bucketGroup, at int, inUse bool) {
+	g = &d.groups[i/groupSize]
+	bit := uint64(1) << (i % groupSize)
+	return g, bits.OnesCount64(g.inUse & (bit - 1)), g.inUse&bit != 0
+}
+
+// At returns bucket i.
+func (d *Digest) At(i int) Bucket {
+	if g, at, inUse := d.find(i); inUse {
+		return g.buckets[at]
+	}
+	return Bucket{}
+}
+
+// Set replaces bucket i with b.
+func (d *Digest) Set(i int, b Bucket) {
+	g, at, inUse := d.find(i)
+	if !inUse {
+		g.inUse |= 1 << (i % groupSize)
+		g.buckets = append(g.buckets, Bucket{})
+		copy(g.buckets[at+1:], g.buckets[at:])
+	}
+	g.buckets[at] = b
+}
+
+// Next returns the first bucket from i on that is in use, or Buckets if there is none. The buckets
+// that it skips are zero.
+func (d *Digest) Next(i int) int {
+	for ; i < Buckets; i += groupSize - i%groupSize {
+		if rest := d.groups[i/groupSize].inUse >> (i % groupSize); rest != 0 {
+			return i + bits.TrailingZeros64(rest)
+		}
+	}
+	return Buckets
+}
+
+// Entries returns the number of entries in all buckets.
+func (d *Digest) Entries() (n uint64) {
+	for i := d.Next(0); i < Buckets; i = d.Next(i + 1) {
+		n += d.At(i).Count
+	}
+	return n
+}
+
+// Clone returns a copy that shares nothing with d.
+func (d *Digest) Clone() Digest {
+	clone := *d
+	for i := range clone.groups {
+		clone.groups[i].buckets = slices.Clone(clone.groups[i].buckets)
+	}
+	return clone
 }
 
 // Hash returns a 64-bit hash of k. Replicas compare their keys in hash order, and the highest bits

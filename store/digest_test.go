@@ -92,3 +92,35 @@ func BenchmarkFingerprint(b *testing.B) {
 		e.Fingerprint()
 	}
 }
+
+func TestDigestIsASliceOfBuckets(t *testing.T) {
+	for _, used := range []int{0, 1, 100, store.Buckets} {
+		var d store.Digest
+		plain := make([]store.Bucket, store.Buckets)
+		var entries uint64
+		for n := range used {
+			i := (store.Buckets - 1 + n*1001) % store.Buckets // scattered, and distinct because 1001 is odd
+			plain[i] = store.Bucket{Count: uint64(n + 1)}
+			entries += plain[i].Count
+			d.Set(i, store.Bucket{Count: 1 << 20})
+			d.Set(i, plain[i])
+		}
+		clone := d.Clone()
+		next := store.Buckets
+		for i := store.Buckets - 1; i >= 0; i-- {
+			if got := clone.At(i); got != plain[i] {
+				t.Fatalf("with %d buckets in use, bucket %d of the clone is %+v, want %+v", used, i, got, plain[i])
+			}
+			clone.Set(i, store.Bucket{}) // must not affect d
+			if plain[i].Count > 0 {
+				next = i
+			}
+			if d.At(i) != plain[i] || d.Next(i) != next {
+				t.Fatalf("with %d buckets in use, At(%d) = %+v and Next = %d, want %+v and %d", used, i, d.At(i), d.Next(i), plain[i], next)
+			}
+		}
+		if got := d.Entries(); got != entries {
+			t.Errorf("with %d buckets in use, Entries() = %d, want %d", used, got, entries)
+		}
+	}
+}

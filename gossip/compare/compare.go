@@ -12,7 +12,7 @@ import (
 // A Replica is the data that is compared.
 type Replica interface {
 	// Digest and Bucket read committed data; see store.Store.
-	Digest() ([]store.Bucket, error)
+	Digest() (*store.Digest, error)
 	Bucket(i int) ([]*store.Entry, error)
 	// SetBucket corrects bucket i of the digest. If the current step has uncommitted writes, which
 	// c would not include, it does nothing and returns false.
@@ -108,14 +108,20 @@ func (c *Comparer) scrub(n Node) error {
 	if err != nil {
 		return err
 	}
-	for tried, read := 0, 0; tried < len(digest) && read < c.cfg.Scrub; tried++ {
+	for tried, read := 0, 0; tried < store.Buckets && read < c.cfg.Scrub; tried++ {
+		// Skip the buckets that are not in use, but neither wrap around nor begin a second pass.
+		unused := min(digest.Next(c.nextBucket), store.Buckets-1) - c.nextBucket
+		unused = min(unused, store.Buckets-1-tried)
+		tried += unused
+		c.nextBucket += unused
+
 		i := c.nextBucket
-		if digest[i].Count > 0 {
+		if digest.At(i).Count > 0 {
 			counted, err := recount(n, digest, i)
 			if err != nil {
 				return err
 			}
-			if !counted.Equal(digest[i]) {
+			if !counted.Equal(digest.At(i)) {
 				c.damaged = true
 				n.Observe(DigestMismatch{Bucket: i})
 				if !n.SetBucket(i, counted) {
@@ -130,9 +136,9 @@ func (c *Comparer) scrub(n Node) error {
 }
 
 // recount computes the digest of bucket i from its entries.
-func recount(n Node, digest []store.Bucket, i int) (store.Bucket, error) {
+func recount(n Node, digest *store.Digest, i int) (store.Bucket, error) {
 	entries, err := n.Bucket(i)
-	counted := store.Bucket{Newest: digest[i].Newest}
+	counted := store.Bucket{Newest: digest.At(i).Newest}
 	for _, e := range entries {
 		counted.Replace(nil, e)
 	}
@@ -195,37 +201,34 @@ func describe(n Node, m *Message) error {
 	if err != nil {
 		return err
 	}
-	m.Sums = []uint64{checksum(&counted)}
+	m.Sums = []uint64{checksum(counted)}
 	m.Settled = counted.Newest.Compare(m.Through) <= 0
-	for _, b := range digest {
-		m.Entries += b.Count
-	}
+	m.Entries = digest.Entries()
 	return nil
 }
 
 // checksum returns the first 64 bits of a bucket's hash, which are enough to notice damage.
-func checksum(b *store.Bucket) uint64 { return b.Sum[0] }
+func checksum(b store.Bucket) uint64 { return b.Sum[0] }
 
 // sums returns the checksums of the parts of m's prefix.
-func sums(digest []store.Bucket, m *Message) []uint64 {
+func sums(digest *store.Digest, m *Message) []uint64 {
 	sums := make([]uint64, Parts)
-	bucketsPerPart := len(digest) >> (partBits * (m.Depth + 1))
-	through := m.Through
+	bucketsPerPart := store.Buckets >> (partBits * (m.Depth + 1))
 	first := int(m.Prefix) * bucketsPerPart * Parts
-	for i := range Parts {
-		start := first + i*bucketsPerPart
-		part := digest[start : start+bucketsPerPart]
-		var sum uint64
-		for j := range part {
-			// A write to a newer bucket may be in flight. Alone that bucket is skipped, and among
-			// others it counts as empty.
-			if b := &part[j]; b.Newest.Compare(through) <= 0 {
-				sum += checksum(b) | 1 // 0 is reserved for a bucket that is not compared
-			} else if bucketsPerPart > 1 {
-				sum++
-			}
+	// Each bucket adds its checksum with the lowest bit set, because 0 is reserved for a bucket that
+	// is not compared. An empty bucket thus adds 1, and the others add the rest below.
+	for part := range sums {
+		sums[part] = uint64(bucketsPerPart)
+	}
+	for i := digest.Next(first); i < first+bucketsPerPart*Parts; i = digest.Next(i + 1) {
+		part := (i - first) / bucketsPerPart
+		// A write to a newer bucket may be in flight. Alone that bucket is skipped, and among others
+		// it counts as empty.
+		if b := digest.At(i); b.Newest.Compare(m.Through) <= 0 {
+			sums[part] += checksum(b) &^ 1
+		} else if bucketsPerPart == 1 {
+			sums[part] = 0
 		}
-		sums[i] = sum
 	}
 	return sums
 }

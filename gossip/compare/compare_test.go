@@ -16,7 +16,7 @@ import (
 type node struct {
 	id       store.NodeID
 	entries  map[store.Key]*store.Entry
-	digest   []store.Bucket
+	digest   *store.Digest
 	busy     bool // its steps have uncommitted writes
 	removed  bool
 	comparer *compare.Comparer
@@ -47,7 +47,7 @@ func newNet(t *testing.T) *net {
 }
 
 func (n *net) newNode(id store.NodeID) *node {
-	nd := &node{id: id, entries: map[store.Key]*store.Entry{}, digest: make([]store.Bucket, store.Buckets), net: n}
+	nd := &node{id: id, entries: map[store.Key]*store.Entry{}, digest: &store.Digest{}, net: n}
 	nd.comparer = compare.New(compare.Config{Interval: interval, Scrub: store.Buckets}, 0)
 	for i := range entries {
 		nd.put(entry(i, "right", 1))
@@ -110,7 +110,9 @@ func (nd *node) peer() *node {
 }
 
 func (nd *node) put(e *store.Entry) {
-	nd.digest[e.Key.Bucket()].Replace(nd.entries[e.Key], e)
+	bucket := nd.digest.At(e.Key.Bucket())
+	bucket.Replace(nd.entries[e.Key], e)
+	nd.digest.Set(e.Key.Bucket(), bucket)
 	nd.entries[e.Key] = e
 }
 
@@ -130,12 +132,12 @@ func (nd *node) Bucket(i int) (found []*store.Entry, err error) {
 
 func (nd *node) SetBucket(i int, c store.Bucket) bool {
 	if !nd.busy {
-		nd.digest[i] = c
+		nd.digest.Set(i, c)
 	}
 	return !nd.busy
 }
 
-func (nd *node) Digest() ([]store.Bucket, error)   { return nd.digest, nil }
+func (nd *node) Digest() (*store.Digest, error)    { return nd.digest, nil }
 func (nd *node) IsMember(store.NodeID) bool        { return !nd.peer().removed }
 func (nd *node) Rand(_ string, a, b uint64) uint64 { return a ^ b }
 func (nd *node) Observe(e compare.Event)           { nd.events = append(nd.events, e) }
@@ -272,7 +274,7 @@ type scrubbedNode struct {
 	read map[int]bool
 }
 
-func (nd scrubbedNode) Digest() ([]store.Bucket, error) { return nd.digest, nil }
+func (nd scrubbedNode) Digest() (*store.Digest, error) { return nd.digest, nil }
 
 func (nd scrubbedNode) Bucket(i int) ([]*store.Entry, error) {
 	nd.read[i] = true
@@ -285,8 +287,8 @@ func TestNodeThatRestartsDailyScrubsAllBuckets(t *testing.T) {
 	const day = 24 * time.Hour
 	n := newNet(t)
 	nd := scrubbedNode{node: n.a, read: map[int]bool{}}
-	for i := range nd.digest {
-		nd.digest[i].Count = 1
+	for i := range store.Buckets {
+		nd.digest.Set(i, store.Bucket{Count: 1})
 	}
 	for start := 1000 * day; start < 1003*day; start += day { // a pass takes 68 hours
 		comparer := compare.New(compare.Config{Interval: interval, Scrub: 1}, 0)

@@ -47,7 +47,7 @@ func winner(entries ...*store.Entry) *store.Entry {
 // have collected them.
 func (c *checker) checkBuckets() {
 	var last sim.Machine
-	var lastDigest []store.Bucket
+	var lastDigest *store.Digest
 	for _, m := range c.intact(c.cluster.Machines()) {
 		if m.Node() == nil || m.ReadView() == nil || m.ReadView().NeedsSnapshot {
 			continue
@@ -60,21 +60,22 @@ func (c *checker) checkBuckets() {
 	}
 }
 
-func (c *checker) compareBuckets(a, b sim.Machine, digestA, digestB []store.Bucket) {
+func (c *checker) compareBuckets(a, b sim.Machine, digestA, digestB *store.Digest) {
 	through := a.ReadView().Resolved
 	if other := b.ReadView().Resolved; other.Compare(through) < 0 {
 		through = other
 	}
-	for i := range digestA {
-		x, y := &digestA[i], &digestB[i]
-		if x.Count == y.Count && x.Sum == y.Sum {
+	next := func(i int) int { return min(digestA.Next(i), digestB.Next(i)) }
+	for i := next(0); i < store.Buckets; i = next(i + 1) {
+		x, y := digestA.At(i), digestB.At(i)
+		if x.Equal(y) {
 			continue
 		}
 		if x.Newest.Compare(through) > 0 || y.Newest.Compare(through) > 0 {
 			continue
 		}
-		hashA, okA := c.uncollected(a, i, *x)
-		hashB, okB := c.uncollected(b, i, *y)
+		hashA, okA := c.uncollected(a, i, x)
+		hashB, okB := c.uncollected(b, i, y)
 		if okA && okB && !hashA.Equal(hashB) {
 			c.violated(sim.DeterministicMerge, a, "has digest %+v for bucket %d, but %s has %+v, although both have resolved %v",
 				hashA, i, b.ID(), hashB, through)

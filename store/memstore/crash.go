@@ -36,7 +36,7 @@ func (s *Store) Copy() store.Store {
 		logs:     map[store.Origin]*log{},
 		vector:   s.vector.Clone(),
 		trimmed:  s.trimmed.Clone(),
-		digest:   s.digest.clone(),
+		digest:   s.digest.Clone(),
 		newest:   s.newest,
 		metas:    maps.Clone(s.metas),
 		shared:   s.shared,
@@ -115,9 +115,9 @@ func (s *Store) setTrimmed(o store.Origin, seq uint64) {
 }
 
 func (s *Store) setBucket(i int, bucket store.Bucket) {
-	old := s.digest.get(i)
-	s.save(func(s *Store) { s.digest.set(i, old) })
-	s.digest.set(i, bucket)
+	old := s.digest.At(i)
+	s.save(func(s *Store) { s.digest.Set(i, old) })
+	s.digest.Set(i, bucket)
 }
 
 func (s *Store) setMeta(name string, value []byte) {
@@ -139,7 +139,7 @@ func (s *Store) retain(u store.Upload, retained bool) {
 // set stores e under key, or removes the key if e is nil, and updates the digest.
 func (s *Store) set(key *store.Key, e *store.Entry) {
 	i := key.Bucket()
-	bucket := s.digest.get(i)
+	bucket := s.digest.At(i)
 	old := s.replace(key, e)
 	bucket.ReplaceUsing(s.shared.fingerprint, old, e)
 	s.setBucket(i, bucket)

@@ -22,7 +22,7 @@ type Store struct {
 	logs     map[store.Origin]*log
 	vector   store.VersionVector
 	trimmed  store.VersionVector
-	digest   digest
+	digest   store.Digest
 	newest   clock.Timestamp
 	metas    map[string][]byte
 	shared   *Shared
@@ -99,7 +99,7 @@ func (s *Store) Newest() (clock.Timestamp, error) { return s.newest, s.usable() 
 func (s *Store) Meta(name string) ([]byte, error) { return s.metas[name], s.usable() }
 
 // Digest implements store.Store.
-func (s *Store) Digest() ([]store.Bucket, error) { return s.digest.all(), s.usable() }
+func (s *Store) Digest() (*store.Digest, error) { return &s.digest, s.usable() }
 
 // Bucket implements store.Store.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {

@@ -307,7 +307,7 @@ func (b *batch) Commit(sync bool) error {
 func (b *batch) publish() {
 	s := b.store
 	for i, bucket := range b.buckets {
-		s.digest[i] = bucket
+		s.digest.Set(i, bucket)
 	}
 	for origin, seq := range b.seqs {
 		s.vector.Reset(origin, seq)

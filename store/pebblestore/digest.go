@@ -8,7 +8,7 @@ import (
 )
 
 // Digest implements store.Store.
-func (s *Store) Digest() ([]store.Bucket, error) { return s.digest, s.usable() }
+func (s *Store) Digest() (*store.Digest, error) { return &s.digest, s.usable() }
 
 // Bucket implements store.Store. It skips index records whose entry is missing, which can happen
 // only after corruption.
@@ -42,7 +42,7 @@ func (b *batch) updateDigest(key store.Key, old, new *store.Entry) {
 	i := key.Bucket()
 	bucket, ok := b.buckets[i]
 	if !ok {
-		bucket = b.store.digest[i]
+		bucket = b.store.digest.At(i)
 	}
 	bucket.Replace(old, new)
 	b.buckets[i] = bucket
@@ -66,7 +66,10 @@ func (s *Store) loadDigest() error {
 		if i >= store.Buckets {
 			return false, errInvalidKey
 		}
-		return true, parse(value, func(r *record) { r.bucket(&s.digest[i]) })
+		var bucket store.Bucket
+		err := parse(value, func(r *record) { r.bucket(&bucket) })
+		s.digest.Set(int(i), bucket)
+		return true, err
 	})
 }
 

@@ -82,8 +82,10 @@ func TestPagesFindPushedEntries(t *testing.T) {
 	}
 	restarted := d.afterCrash().open()
 	defer restarted.Close()
-	if !slices.Equal(restarted.digest, want) {
-		t.Error("the digest after a crash is not that of the entries before it")
+	for i := range want {
+		if restarted.digest.At(i) != want[i] {
+			t.Fatalf("bucket %d of the digest after a crash is not that of the entries before it", i)
+		}
 	}
 }
 

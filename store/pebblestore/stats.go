@@ -17,9 +17,7 @@ func (s *Store) Stats() (Stats, error) {
 		stats := Stats{Pebble: s.db.Metrics()}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		for i := range s.digest {
-			stats.Entries += s.digest[i].Count
-		}
+		stats.Entries = s.digest.Entries()
 		return stats, nil
 	})
 }

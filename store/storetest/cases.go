@@ -96,7 +96,7 @@ func testUncommittedBatch(t *testing.T, s store.Store, _ func() store.Store) {
 		if len(vector) > 0 {
 			t.Errorf("the version vector is %v, want it empty", vector)
 		}
-		if count := digest[key("0").Bucket()].Count; count > 0 {
+		if count := digest.At(key("0").Bucket()).Count; count > 0 {
 			t.Errorf("the bucket has %d entries, want none", count)
 		}
 	}
@@ -105,8 +105,8 @@ func testUncommittedBatch(t *testing.T, s store.Store, _ func() store.Store) {
 func testSetBucket(t *testing.T, s store.Store, _ func() store.Store) {
 	wrong := store.Bucket{Count: 7, Sum: store.Fingerprint{1, 2}}
 	commit(t, s, true, func(b store.Batch) error { return b.SetBucket(9, wrong) })
-	if digest, err := s.Digest(); err != nil || digest[9] != wrong {
-		t.Errorf("bucket = %+v, %v, want %+v", digest[9], err, wrong)
+	if digest, err := s.Digest(); err != nil || digest.At(9) != wrong {
+		t.Errorf("bucket = %+v, %v, want %+v", digest.At(9), err, wrong)
 	}
 }
 

@@ -197,10 +197,11 @@ func (m *model) compareDigest(s store.Store) error {
 		buckets[k.Bucket()] = append(buckets[k.Bucket()], e)
 	}
 	digest, err := s.Digest()
-	if err != nil || len(digest) != store.Buckets {
-		return fmt.Errorf("the digest has %d buckets (%v), want %d", len(digest), err, store.Buckets)
+	if err != nil {
+		return fmt.Errorf("read the digest: %w", err)
 	}
-	for i, got := range digest {
+	for i := range store.Buckets {
+		got := digest.At(i)
 		want := store.Bucket{Newest: m.newestIn[i]}
 		for _, e := range buckets[i] {
 			want.Replace(nil, e)

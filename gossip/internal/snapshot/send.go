@@ -8,7 +8,7 @@ import (
 // A Replica is the source of a snapshot. gossip.SnapshotSource describes its methods.
 type Replica interface {
 	VersionVector() store.VersionVector
-	Digest() ([]store.Bucket, error)
+	Digest() (*store.Digest, error)
 	Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 }
 
@@ -45,9 +45,7 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 		if err != nil {
 			return nil, err
 		}
-		for i := range digest {
-			p.Total += digest[i].Count
-		}
+		p.Total = digest.Entries()
 	}
 	if err := p.fill(r, maxEntries, maxBytes); err != nil {
 		return nil, err

@@ -35,10 +35,12 @@ func (r replica) VersionVector() store.VersionVector {
 	return store.VersionVector{{Origin: store.Origin{Node: "a"}, Seq: uint64(len(r))}}
 }
 
-func (r replica) Digest() ([]store.Bucket, error) {
-	digest := make([]store.Bucket, store.Buckets)
+func (r replica) Digest() (*store.Digest, error) {
+	digest := &store.Digest{}
 	for _, e := range r {
-		digest[e.Key.Bucket()].Replace(nil, e)
+		bucket := digest.At(e.Key.Bucket())
+		bucket.Replace(nil, e)
+		digest.Set(e.Key.Bucket(), bucket)
 	}
 	return digest, nil
 }

@@ -86,7 +86,7 @@ func (d *Disk) Uploads() []store.Upload {
 func (d *Disk) BitRot(key store.Key, e *store.Entry) {
 	digest, err := d.Digest()
 	must(err)
-	bucket := digest[key.Bucket()]
+	bucket := digest.At(key.Bucket())
 	b := d.Store.NewBatch()
 	if e == nil {
 		must(b.Remove(key))
