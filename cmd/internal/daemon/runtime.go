@@ -15,7 +15,7 @@ func TuneRuntime(nodes int) {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(cores + spareProcessors(nodes))
 	}
-	PaceCollector()
+	startPacing(minHeadroom)
 }
 
 // cores is the initial GOMAXPROCS.
@@ -40,40 +40,46 @@ func spareProcessors(nodes int) int { return min(nodes+1, maxSpareProcessors) }
 // write that is in flight.
 const minHeadroom = 64 << 20
 
-// PaceCollector enforces minHeadroom from now on, unless the environment specifies GOGC. Like
-// TuneRuntime, which includes it, it is only for commands. A simulation needs it too, because it
-// allocates much and often keeps only a few megabytes.
-func PaceCollector() { startPacing() }
+// simulatorHeadroom takes the place of minHeadroom in a simulation, which allocates much and often
+// keeps only a few megabytes. It is lower so that a small run grows by less than 64 MiB in all.
+const simulatorHeadroom = 48 << 20
 
-var startPacing = sync.OnceFunc(func() {
+// TuneForSimulation is like TuneRuntime, for a process that runs simulations.
+func TuneForSimulation() { startPacing(simulatorHeadroom) }
+
+var pacing sync.Once
+
+// startPacing enforces a headroom from now on, unless the environment specifies GOGC. Only the
+// first call counts.
+func startPacing(headroom uint64) {
 	if os.Getenv("GOGC") == "" {
-		paceCollections()
+		pacing.Do(func() { paceCollections(headroom) })
 	}
-})
+}
 
 // paceCollections sets GOGC for the current live heap, and runs again after each collection. The
 // runtime has no setting for a minimum heap size, and a large constant GOGC would also multiply
 // Pebble's block cache, which is on the heap.
-func paceCollections() {
+func paceCollections(headroom uint64) {
 	samples := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	runtimemetrics.Read(samples)
 	var live uint64
 	for _, s := range samples {
 		live += s.Value.Uint64()
 	}
-	debug.SetGCPercent(gcPercent(live))
+	debug.SetGCPercent(gcPercent(live, headroom))
 
 	// The next collection frees this object. It contains a pointer, so that the runtime does not
 	// put it into one block with objects that live longer.
-	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollections() }, struct{}{})
+	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollections(headroom) }, struct{}{})
 }
 
-// gcPercent returns the GOGC that leaves minHeadroom above the given number of live bytes, or Go's
+// gcPercent returns the GOGC that leaves headroom above the given number of live bytes, or Go's
 // default if that leaves more.
-func gcPercent(live uint64) int {
+func gcPercent(live, headroom uint64) int {
 	const (
 		defaultPercent = 100
 		smallestHeap   = 4 << 20 // the runtime scales this minimum by GOGC too
 	)
-	return int(max(defaultPercent, 100*minHeadroom/max(live, smallestHeap)))
+	return int(max(defaultPercent, 100*headroom/max(live, smallestHeap)))
 }

@@ -20,8 +20,8 @@ func TestGCPercent(t *testing.T) {
 		live uint64
 		want int
 	}{{0, 1600}, {4 << 20, 1600}, {16 << 20, 400}, {minHeadroom, 100}, {1 << 40, 100}} {
-		if got := gcPercent(tt.live); got != tt.want {
-			t.Errorf("gcPercent(%d) = %d, want %d", tt.live, got, tt.want)
+		if got := gcPercent(tt.live, minHeadroom); got != tt.want {
+			t.Errorf("gcPercent(%d, minHeadroom) = %d, want %d", tt.live, got, tt.want)
 		}
 	}
 }
@@ -40,7 +40,7 @@ func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
 		}
 		t.Fatalf("GOGC stays at %d with %s", percent[0].Value.Uint64(), what)
 	}
-	paceCollections() // unlike startPacing, this ignores GOGC in the environment
+	paceCollections(minHeadroom) // unlike startPacing, this ignores GOGC in the environment
 	large := make([]byte, minHeadroom)
 	await("a large heap", func(percent uint64) bool { return percent == 100 })
 	runtime.KeepAlive(large)
