@@ -13,8 +13,8 @@ type Hooks struct {
 	// Record is called for every operation that has ended. Op.Node is the index of the machine. The
 	// random client that belongs to each machine has no session.
 	Record func(consistency.Op)
-	// History is the history to which Record adds the operations, if there is one. The observer then
-	// refers to them instead of keeping copies.
+	// History is the history to which Record adds the operations, if there is one. The observer
+	// then refers to them instead of keeping copies.
 	History *consistency.History
 	// Applied is called when a machine's version vector first includes a write. If the write
 	// overtakes earlier ones and becomes visible before that, Applied is called then too. A machine

@@ -118,8 +118,8 @@ func (c *checker) acksThrough(at time.Duration) int {
 	return sort.Search(len(c.acks), func(i int) bool { return c.acks[i].at > at })
 }
 
-// acksAreSettled reports whether all writes that were acknowledged until the given time are settled,
-// or were undone by a crash. No later deadline then depends on the backlog before that time.
+// acksAreSettled reports whether all writes that were acknowledged until the given time are
+// settled, or were undone by a crash. No later deadline then depends on an earlier backlog.
 func (c *checker) acksAreSettled(at time.Duration) bool {
 	for _, a := range slices.Backward(c.acks[:c.acksThrough(at)]) {
 		if !c.isSettled(a.writeID) && c.findWrite(a.Origin, a.seq) != nil {
