@@ -215,15 +215,15 @@ func sums(digest *store.Digest, m *Message) []uint64 {
 	sums := make([]uint64, Parts)
 	bucketsPerPart := store.Buckets >> (partBits * (m.Depth + 1))
 	first := int(m.Prefix) * bucketsPerPart * Parts
-	// Each bucket adds its checksum with the lowest bit set, because 0 is reserved for a bucket that
-	// is not compared. An empty bucket thus adds 1, and the others add the rest below.
+	// Each bucket adds its checksum with the lowest bit set, because 0 is reserved for a bucket
+	// that is not compared. An empty bucket thus adds 1, and the others add the rest below.
 	for part := range sums {
 		sums[part] = uint64(bucketsPerPart)
 	}
 	for i := digest.Next(first); i < first+bucketsPerPart*Parts; i = digest.Next(i + 1) {
 		part := (i - first) / bucketsPerPart
-		// A write to a newer bucket may be in flight. Alone that bucket is skipped, and among others
-		// it counts as empty.
+		// A write to a newer bucket may be in flight. Alone that bucket is skipped, and among
+		// others it counts as empty.
 		if b := digest.At(i); b.Newest.Compare(m.Through) <= 0 {
 			sums[part] += checksum(b) &^ 1
 		} else if bucketsPerPart == 1 {

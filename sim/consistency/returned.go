@@ -7,13 +7,13 @@ import (
 )
 
 // The checks compare writes by their versions. A write that the cluster discarded, when it removed
-// the writer for its clock, needs another place in that order. Its timestamp no longer counts in the
-// store, and may be above all others of the run:
+// the writer for its clock, needs another place in that order. Its timestamp no longer counts in
+// the store, and may be above all others of the run:
 //
 //   - If its node has brought it back, it has the place of its new version. Both versions are the
 //     same write.
-//   - Otherwise it comes directly after the newest version that its node had. It is then lost unless
-//     some other write has won over it.
+//   - Otherwise it comes directly after the newest version that its node had. It is then lost
+//     unless some other write has won over it.
 
 // A Return says that a node brought back a write that its removal had discarded.
 type Return struct {

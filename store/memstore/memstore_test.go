@@ -19,7 +19,8 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// The stores of all runs share one cache of fingerprints, in which their entries displace each other.
+// The stores of all runs share one cache of fingerprints, in which their entries displace each
+// other.
 func TestContractOfSharedStores(t *testing.T) {
 	var shared memstore.Shared
 	storetest.Run(t, func(*testing.T) (store.Store, func() store.Store) {
