@@ -3,6 +3,7 @@ package lease
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"hearsay/store"
@@ -90,7 +91,7 @@ func (g *Group) bestHolders() []store.NodeID {
 	}
 
 	// The candidates are in the order of their IDs, which therefore breaks ties.
-	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.complaints, b.complaints) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
 	chosen := all[:0]
 	for _, c := range all {
 		fits := len(chosen) < g.cfg.MaxNodes

@@ -3,6 +3,7 @@ package membership
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -257,8 +258,8 @@ func intersect(a, b []SeqRange) []SeqRange {
 
 // Union merges and sorts ranges. It may reorder its argument.
 func Union(ranges []SeqRange) []SeqRange {
-	slices.SortStableFunc(ranges, func(a, b SeqRange) int {
-		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.From, b.From))
+	sort.SliceStable(ranges, func(i, j int) bool {
+		return cmp.Or(ranges[i].Origin.Compare(ranges[j].Origin), cmp.Compare(ranges[i].From, ranges[j].From)) < 0
 	})
 	var all []SeqRange
 	for _, seqRange := range ranges {

@@ -1,9 +1,9 @@
 package play
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"hearsay/node"
@@ -116,7 +116,7 @@ func (r *recorder) drawQuorum(op *Operation, result *actionResult) {
 			op.Quorum.Votes = append(op.Quorum.Votes, Vote{Node: m.From, Set: set, Arrives: m.Arrives})
 		}
 	}
-	slices.SortStableFunc(op.Quorum.Votes, func(a, b Vote) int { return cmp.Compare(a.Arrives, b.Arrives) })
+	sort.SliceStable(op.Quorum.Votes, func(i, j int) bool { return op.Quorum.Votes[i].Arrives < op.Quorum.Votes[j].Arrives })
 }
 
 // label returns the journey of m, together with what it carries.
