@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -107,7 +106,7 @@ func (c *checker) countSettled() int {
 // longestHiding returns how long a profile may show an entry after its machine has replaced it. It
 // may first hide the newer write, and then cache that response.
 func (c *checker) longestHiding() time.Duration {
-	if c.cfg.Profile == profile.Fast {
+	if !c.cfg.HidesWrites() {
 		return 0
 	}
 	return max(c.cfg.PropagationBound, sim.MaxReplicationDelay) + 2*c.cfg.MaxSkew + c.forgetting.cacheTTL

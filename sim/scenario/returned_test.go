@@ -44,7 +44,7 @@ func TestNodeRemovedForItsClockBringsItsWritesBack(t *testing.T) {
 		},
 		{
 			name: "the clock is wrong for longer than tombstones are kept", regions: two, run: "55s", checksExpiration: true,
-			faults: `{at: 4s, for: 36s, do: clock.step, on: b, by: 1h}`, store: "gc_min_age: 15s",
+			faults: `{at: 4s, for: 36s, do: clock.step, on: b, by: 1h}`, store: "gc_min_age: 15s, gc_step: 1s",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
