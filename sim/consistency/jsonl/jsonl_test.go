@@ -1,8 +1,12 @@
 package jsonl_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,5 +63,63 @@ func TestFailedWriteIsReported(t *testing.T) {
 	r.Close()
 	if err := jsonl.Write(w, history(), false); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("got %v, want the error of the writer", err)
+	}
+}
+
+// lineOf returns the line of a history with only op.
+func lineOf(t *testing.T, op consistency.Op) []byte {
+	t.Helper()
+	h := &consistency.History{}
+	for _, node := range []string{"a-1", "a-2", "a-3"} {
+		h.Node(node, "a")
+	}
+	h.Add(op)
+	var line bytes.Buffer
+	if err := jsonl.Write(&line, h, false); err != nil || !json.Valid(line.Bytes()) {
+		t.Fatalf("got %v and %s, want valid JSON", err, &line)
+	}
+	return line.Bytes()
+}
+
+func TestEveryFieldOfAnOperationIsSaved(t *testing.T) {
+	version := store.Version{Timestamp: clock.Timestamp{Wall: 15}, Origin: store.Origin{Node: "a-1"}}
+	for field := range reflect.TypeFor[consistency.Op]().Fields() {
+		op := consistency.Op{Kind: consistency.Get, Version: version, Returned: 9, Remote: true, From: 2}
+		if field.Name == "CollectedThrough" {
+			op.Version = store.Version{} // only a read that found nothing has it
+		}
+		before := lineOf(t, op)
+		switch v := reflect.ValueOf(&op).Elem().FieldByIndex(field.Index); {
+		case v.Kind() == reflect.Bool:
+			v.SetBool(!v.Bool())
+		case v.Kind() == reflect.String:
+			v.SetString("text")
+		case v.CanInt():
+			v.SetInt(1)
+		case v.CanUint() && v.Uint() == 1:
+			v.SetUint(0)
+		case v.CanUint():
+			v.SetUint(1)
+		case field.Name == "Version":
+			op.Version.Timestamp.Wall++
+		case field.Name == "CollectedThrough":
+			op.CollectedThrough.Wall++
+		}
+		if bytes.Equal(before, lineOf(t, op)) {
+			t.Errorf("the line %s does not show a change of %s", before, field.Name)
+		}
+	}
+}
+
+func TestKeysAreQuotedAsPackageJSONDoes(t *testing.T) {
+	keys := []string{"", "città", "\u2028", "🔑"}
+	for c := range 256 {
+		keys = append(keys, string([]byte{'a', byte(c)}))
+	}
+	for _, key := range keys {
+		want, _ := json.Marshal(key)
+		if got := lineOf(t, consistency.Op{Key: key}); !bytes.Contains(got, slices.Concat([]byte(`"key":`), want, []byte(","))) {
+			t.Errorf("the key %q gives %s, want %s in it", key, got, want)
+		}
 	}
 }
