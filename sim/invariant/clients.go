@@ -34,6 +34,7 @@ type clientWrite struct {
 	grantsAhead map[store.NodeID]lease.ID
 	// members are those of the latest epoch that any node had adopted when the write was made.
 	members []membership.Member
+	context writeContext
 }
 
 func (w *clientWrite) isAcknowledged() bool { return w.Outcome == consistency.OK }

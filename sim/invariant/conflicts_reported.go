@@ -126,6 +126,14 @@ type writeContext struct {
 	lost     bool           // whether any machine has reported the write as lost
 }
 
+// contextOf returns the context of the write v, which is empty if the checker does not know v.
+func (c *checker) contextOf(v store.Version) *writeContext {
+	if w := c.writes[v]; w != nil {
+		return &w.context
+	}
+	return new(writeContext)
+}
+
 // originNumber returns a small number that identifies an origin.
 func (c *checker) originNumber(o store.Origin) uint32 {
 	n, known := c.originNumbers[o]
@@ -142,6 +150,7 @@ func (c *checker) originNumber(o store.Origin) uint32 {
 type receivedEntry struct {
 	after node.Ticket // the last write request before the entry
 	entry *store.Entry
+	key   *keyHistory
 }
 
 // allTickets is greater than every ticket; see notePossiblySeen.
@@ -149,9 +158,9 @@ const allTickets = node.Ticket(math.MaxUint64)
 
 // queueReceived records that m received e. A node processes all inputs of a step in order, so the
 // entry is known only to the writes that follow it.
-func (c *checker) queueReceived(m sim.Machine, e *store.Entry) {
+func (c *checker) queueReceived(m sim.Machine, h *keyHistory, e *store.Entry) {
 	conflicts := &c.state[m.Index()].conflicts
-	conflicts.received = append(conflicts.received, receivedEntry{after: conflicts.lastTicket, entry: e})
+	conflicts.received = append(conflicts.received, receivedEntry{after: conflicts.lastTicket, entry: e, key: h})
 }
 
 // noteSeenBefore records that m may have seen the entries which its node had processed by the time
@@ -173,10 +182,9 @@ func (c *checker) notePossiblySeen(m sim.Machine, before node.Ticket) {
 	}
 	learned := 0
 	for ; learned < len(conflicts.received) && conflicts.received[learned].after < before; learned++ {
-		e := conflicts.received[learned].entry
-		h := c.keyHistory(e.Key)
+		e, h := conflicts.received[learned].entry, conflicts.received[learned].key
 		known := conflicts.context(h)
-		known.possible = known.possible.merge(c.contexts[e.Version].possible)
+		known.possible = known.possible.merge(c.contextOf(e.Version).possible)
 		conflicts.touched = append(conflicts.touched, h)
 	}
 	conflicts.received = slices.Delete(conflicts.received, 0, learned)
@@ -200,7 +208,7 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 		}
 	}
 	known.possible = known.possible.merge(covered)
-	c.contexts[v] = writeContext{
+	c.writes[v].context = writeContext{
 		seq:      seq,
 		hidden:   hidden,
 		certain:  known.certain,
@@ -214,14 +222,12 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 // concurrent write.
 func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 	conflicts := &c.state[m.Index()].conflicts
-	loser, winner := c.contexts[e.Loser], c.contexts[e.Winner]
+	loser, winner := *c.contextOf(e.Loser), c.contextOf(e.Winner)
 	if w, seq := c.forgottenWrite(e.Loser); w != nil { // it has arrived again
 		loser = writeContext{seq: seq, lost: w.lost}
 		w.lost = true
 	} else {
-		marked := loser
-		marked.lost = true
-		c.contexts[e.Loser] = marked
+		c.contextOf(e.Loser).lost = true
 	}
 	if !loser.lost {
 		c.stats.Conflicts++
@@ -249,7 +255,7 @@ func (c *checker) checkConflicts(m sim.Machine) {
 	conflicts := &c.state[m.Index()].conflicts
 	for _, e := range conflicts.recent {
 		known := conflicts.context(c.keyHistory(e.Key))
-		known.certain = known.certain.merge(c.contexts[e.Loser].revealed)
+		known.certain = known.certain.merge(c.contextOf(e.Loser).revealed)
 	}
 	conflicts.recent = conflicts.recent[:0]
 
@@ -265,10 +271,10 @@ func (c *checker) checkConflicts(m sim.Machine) {
 			continue // the entry has already been accounted for
 		}
 		known.held = current
-		known.certain = known.certain.merge(c.contexts[current.Version].revealed)
+		known.certain = known.certain.merge(c.contextOf(current.Version).revealed)
 
 		replacedSilently := old != nil && old.Version != current.Version && !conflicts.lost[old.Version]
-		if replacedSilently && c.isConflict(old, current) && !c.unawareOfRemoval(m, old) {
+		if replacedSilently && c.isConflict(h, old, current) && !c.unawareOfRemoval(m, old) {
 			c.violated(sim.ConflictsReported, m, "replaces %s with the concurrent write %s, but does not report a conflict",
 				c.describe(old), c.describe(current))
 		}
@@ -278,17 +284,16 @@ func (c *checker) checkConflicts(m sim.Machine) {
 
 // isConflict reports whether old was certainly overwritten without being seen: neither the writer
 // of current nor the writer of any version between the two can have known it.
-func (c *checker) isConflict(old, current *store.Entry) bool {
+func (c *checker) isConflict(h *keyHistory, old, current *store.Entry) bool {
 	if old.Version.Timestamp.Compare(c.timeline.stable) <= 0 {
 		return false // every member had it, so causal contexts need not list it
 	}
 	origin := c.originNumber(old.Version.Origin)
-	h := c.keyHistory(old.Key)
 	for _, w := range h.versions[h.after(old.Version):] {
 		if w.Version.Compare(current.Version) > 0 {
 			break
 		}
-		if uint64(c.contexts[w.Version].possible.at(origin)) >= old.Seq {
+		if uint64(c.contextOf(w.Version).possible.at(origin)) >= old.Seq {
 			return false
 		}
 	}
@@ -314,7 +319,7 @@ func (c *checker) resetContexts(m sim.Machine) {
 		known.held = stored
 		known.certain = nil
 		if stored != nil {
-			known.certain = c.contexts[stored.Version].revealed
+			known.certain = c.contextOf(stored.Version).revealed
 		}
 	}
 }

@@ -186,10 +186,9 @@ func (c *checker) forgetVersion(id writeID) {
 	row := c.findWrite(id.Origin, id.seq)
 	row.entry = nil
 	row.forgotten = true
-	row.lost = c.contexts[id.Version].lost
+	row.lost = c.writes[id.Version].context.lost
 	c.withdraw(c.writes[id.Version].id)
 	delete(c.writes, id.Version)
-	delete(c.contexts, id.Version)
 	delete(c.gcTimestamps, id.Version)
 	delete(c.restores.acceptances, id.Version)
 }

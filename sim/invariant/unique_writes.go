@@ -87,7 +87,7 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else",
 				c.describe(e), e.Seq)
 		}
-		c.queueReceived(m, e)
+		c.queueReceived(m, known.key, e)
 	}
 }
 

@@ -380,9 +380,9 @@ func TestViolationsOfConflictsReported(t *testing.T) {
 			_, winner := twoVersions(t, c)
 			loser := winner
 			loser.Timestamp.Wall--
-			c.contexts[loser] = writeContext{seq: c.contexts[winner].seq}
+			c.writes[loser] = &clientWrite{context: writeContext{seq: c.contextOf(winner).seq}}
 			allOfLoser := originSeq{origin: c.originNumber(loser.Origin), seq: unreached}
-			c.contexts[winner] = writeContext{certain: &causalHistory{latest: []originSeq{allOfLoser}}}
+			*c.contextOf(winner) = writeContext{certain: &causalHistory{latest: []originSeq{allOfLoser}}}
 			c.conflictResolved(m, node.ConflictResolved{Loser: loser, Winner: winner})
 		}},
 		{"a reported conflict whose loser is the newer write", func(t *testing.T, c *checker, m *harmedMachine) {
@@ -393,7 +393,7 @@ func TestViolationsOfConflictsReported(t *testing.T) {
 			held := firstEntry(t, m)
 			e := *held
 			e.Version = store.Version{Timestamp: held.Version.Timestamp, Origin: store.Origin{Node: "\xff"}} // wins the tie
-			c.contexts[e.Version] = writeContext{}
+			c.writes[e.Version] = &clientWrite{}
 			reported := &c.state[m.Index()].conflicts
 			h := c.keyHistory(e.Key)
 			reported.lost = map[store.Version]bool{}
