@@ -8,11 +8,18 @@ import (
 // HashDot returns the contribution of one dot to the hash of a version vector. That hash is a sum
 // over the dots, so it can be updated in constant time when a dot moves. It detects accidental
 // differences only, and is not cryptographic.
-func HashDot(o store.Origin, seq uint64) uint64 {
-	if seq == 0 {
-		return 0
+func HashDot(o store.Origin, seq uint64) uint64 { return hashMove(&o, 0, seq) }
+
+// hashMove returns what the hash of a version vector gains when the dot of o moves.
+func hashMove(o *store.Origin, from, to uint64) (gain uint64) {
+	h := hashOrigin(o)
+	if from > 0 {
+		gain -= mix(h + mix(from))
 	}
-	return mix(hashOrigin(o) + mix(seq))
+	if to > 0 {
+		gain += mix(h + mix(to))
+	}
+	return gain
 }
 
 // HashVector returns the hash of a version vector. The hash of the empty vector is not 0.
@@ -34,7 +41,7 @@ func HashStable(stable clock.Timestamp) uint64 {
 	return mix(mix(uint64(stable.Wall)) + uint64(stable.Logical))
 }
 
-func hashOrigin(o store.Origin) uint64 {
+func hashOrigin(o *store.Origin) uint64 {
 	h := hashText(string(o.Node))
 	h = mix(h + uint64(o.Incarnation.Start.Wall))
 	h = mix(h + uint64(o.Incarnation.Start.Logical))

@@ -49,7 +49,9 @@ func (v VersionVector) index(o *Origin) int {
 
 // equal is like ==, but starts with the field that is the cheapest to compare and almost always
 // differs.
-func (o *Origin) equal(p *Origin) bool { return o.Incarnation.Nonce == p.Incarnation.Nonce && *o == *p }
+func (o *Origin) equal(p *Origin) bool {
+	return o.Incarnation.Nonce == p.Incarnation.Nonce && o.Incarnation.Start == p.Incarnation.Start && o.Node == p.Node
+}
 
 // search returns the index of the first origin that does not sort before o. Unlike
 // slices.BinarySearchFunc, it does not copy the elements.
@@ -59,8 +61,10 @@ func (v VersionVector) search(o *Origin) int {
 
 // At returns the sequence number of origin, or 0 if v does not list it.
 func (v VersionVector) At(origin Origin) uint64 {
-	seq, _ := v.Find(origin)
-	return seq
+	if i := v.index(&origin); i >= 0 {
+		return v[i].Seq
+	}
+	return 0
 }
 
 // Find returns the sequence number of origin and reports whether v lists it.

@@ -81,17 +81,21 @@ type candidate struct {
 // result is valid until the next call.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
+	anyComplaint := false
 	compareID := func(c candidate, id store.NodeID) int { return cmp.Compare(c.id, id) }
 	for _, c := range all {
 		for _, id := range c.unreachable {
 			if i, found := slices.BinarySearchFunc(all, id, compareID); found {
 				all[i].complaints++
+				anyComplaint = true
 			}
 		}
 	}
 
 	// The candidates are in the order of their IDs, which therefore breaks ties.
-	sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
+	if anyComplaint {
+		sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
+	}
 	chosen := all[:0]
 	for _, c := range all {
 		fits := len(chosen) < g.cfg.MaxNodes

@@ -9,7 +9,7 @@ import (
 
 // fillInbox adds copies of in until b is full, and returns their number.
 func fillInbox(b *inbox, in input) (added int) {
-	for b.add(in) {
+	for b.add(&in) {
 		added++
 	}
 	return added
@@ -43,8 +43,8 @@ func TestFullInboxKeepsLatestNewsOfAPeer(t *testing.T) {
 	var b inbox
 	full := fillInbox(&b, input{kind: sim.Arrived})
 	for range 3 {
-		b.add(input{kind: sim.PeerDown, other: 1})
-		b.add(input{kind: sim.PeerUp, other: 1})
+		b.add(&input{kind: sim.PeerDown, other: 1})
+		b.add(&input{kind: sim.PeerUp, other: 1})
 	}
 	if added := b.len() - full; added != 1 {
 		t.Errorf("three PeerDown and PeerUp for one peer add %d inputs, want 1", added)

@@ -128,7 +128,7 @@ func (ls *links) recordMessage(o *outgoing, kind sim.Kind, id uint64, delay time
 	}
 	ls.stats.Sent++
 	ls.stats.SentBytes += uint64(o.packet.size)
-	ls.recordStep(sim.Step{Kind: kind, Machine: o.link.from, Other: o.link.to, ID: id, Delay: delay, Payload: o.message})
+	ls.recordStep(&sim.Step{Kind: kind, Machine: o.link.from, Other: o.link.to, ID: id, Delay: delay, Payload: o.message})
 	ls.digest.add(o.content)
 }
 

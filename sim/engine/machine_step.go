@@ -3,8 +3,10 @@ package engine
 import (
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/store"
 )
 
 // attach makes n the node of m. The random choices for this start are derived from cause.
@@ -48,7 +50,7 @@ func (m *machine) deliver(in input) {
 		if in.kind == sim.Arrived {
 			m.stats.LostAtDownNode++
 		}
-	case !m.inbox.add(in):
+	case !m.inbox.add(&in):
 		m.stats.LostAtFullInbox++
 	default:
 		m.checkInbox()
@@ -105,6 +107,7 @@ func (m *machine) startStep() {
 
 	pending := m.node.Prepare(now, m.step.inputs)
 	m.step.inputs = emptied(m.step.inputs)
+	m.step.received = emptied(m.step.received)
 	if !pending {
 		m.step.open = false
 		m.setTimer()
@@ -121,6 +124,12 @@ func (m *machine) startStep() {
 
 // feed adds an input to the step that m is preparing.
 func (m *machine) feed(in node.Input) { m.step.inputs = append(m.step.inputs, in) }
+
+// feedMessage is like feed, but allocates nothing for the most frequent input.
+func (m *machine) feedMessage(from store.NodeID, message gossip.Message) {
+	m.step.received = append(m.step.received, node.Received{From: from, Message: message})
+	m.feed(&m.step.received[len(m.step.received)-1])
+}
 
 // flush tells the node in its next step that a request is waiting.
 func (m *machine) flush() { m.step.flush = true }

@@ -127,7 +127,7 @@ func (q *quorums) timeOut(s *session) {
 func (q *quorums) finish(call *quorumCall) {
 	s := call.session
 	delete(q.calls, s.number)
-	q.recordStep(sim.Step{Kind: sim.QuorumEnded, Machine: call.from, Other: s.number, ID: s.op.ordinal, Payload: call.Rounds()})
+	q.recordStep(&sim.Step{Kind: sim.QuorumEnded, Machine: call.from, Other: s.number, ID: s.op.ordinal, Payload: call.Rounds()})
 	result := call.Result(call.from)
 	s.turnTo(call.from, int(result.Node))
 	q.history.record(s.op, result)

@@ -158,7 +158,7 @@ func (k *Key) showWitness() {
 
 // events returns the history of a key in order of time.
 func (r *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32]bool) []KeyEvent {
-	var events []KeyEvent
+	events := make([]KeyEvent, 0, len(history.Ops)+len(history.Applied))
 	nodes := r.History.Nodes()
 	for i, number := range history.Ops {
 		op := r.History.Op(number)
