@@ -443,6 +443,28 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n.checkCovered(b, a.origin, 3)
 }
 
+// The same holds if the next row comes in the step that brings the epoch.
+func TestRowAfterAnEpochSkipsNoLargeValue(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
+	n.write(gone, "survives", 10)
+	n.run(time.Second)
+	n.lose = loseChunks
+	large := n.writeLarge(a, "large", 1)
+	n.writeLarge(gone, "discarded", 1)
+	n.run(20 * time.Millisecond)
+
+	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: 1})
+	n.deliver("a1", "a2", logBatch(n.write(a, "next", 10)))
+	n.checkCovered(b, a.origin, 0)
+	n.lose = nil
+	n.run(30 * time.Second)
+	n.checkCovered(b, a.origin, 2)
+	if b.replica.entries[large.Key] != large {
+		t.Error("b never gets the large value")
+	}
+}
+
 // The membership tracks connected nodes only while it has work to do, but Forget needs that
 // information at any time.
 func TestReachableNodeIsNotForgotten(t *testing.T) {
