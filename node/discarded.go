@@ -82,10 +82,11 @@ func (d *Discards) Save(e *store.Entry) (saved SavedEntry, discarded bool) {
 
 	corrected := *e
 	if hasTTL(e) {
-		// A clock that drifted had a smaller error at the time than its correction suggests.
-		atMost := time.Duration(e.Version.Timestamp.Wall - past.After.Wall)
-		ahead := max(0, min(clockErrorAt(d.jumps, e.Version.Timestamp), atMost))
-		corrected.Expires = max(1, e.Expires-int64(ahead.Round(time.Second)/time.Second))
+		ahead, certain := clockErrorAt(d.jumps, e.Version.Timestamp)
+		if !certain { // this limit is only as good as the clocks of the other members
+			ahead = min(ahead, time.Duration(e.Version.Timestamp.Wall-past.After.Wall))
+		}
+		corrected.Expires = max(1, e.Expires-int64(max(0, ahead).Round(time.Second)/time.Second))
 	}
 	return SavedEntry{Entry: &corrected, Past: past}, true
 }

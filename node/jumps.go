@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -41,12 +42,21 @@ func (n *Node) recordJump(after clock.Timestamp, by time.Duration) {
 	n.saveMeta(metaClockJumps, h.jumps)
 }
 
-// clockErrorAt returns how far the node's clock was ahead when it issued t.
-func clockErrorAt(jumps []clockJump, t clock.Timestamp) (ahead time.Duration) {
+// clockErrorAt returns how far the node's clock was ahead when it issued t. That is certain if the
+// node also saw the jumps that led to this error. Otherwise the clock has drifted, or has jumped
+// while the node was down, and some of the error may have come after t.
+func clockErrorAt(jumps []clockJump, t clock.Timestamp) (ahead time.Duration, certain bool) {
 	for _, jump := range jumps {
 		if t.Compare(jump.After) <= 0 {
 			ahead -= jump.By
 		}
 	}
-	return ahead
+	unexplained := ahead
+	for _, jump := range slices.Backward(jumps) {
+		if t.Compare(jump.After) > 0 {
+			unexplained -= jump.By
+			certain = certain || unexplained.Abs() < time.Second // expiration times are whole seconds
+		}
+	}
+	return ahead, certain
 }
