@@ -49,7 +49,7 @@ func (c *checker) plansSlowDisk() bool {
 
 // syncTime returns how long the slow disks in g need for the writes that m lacked at the time
 // since. A node syncs once for every node.MaxStepBytes, and later writes may take half of each
-// step.
+// step. Every slow disk counts, because the node may fetch through any machine.
 func (c *checker) syncTime(g graph, m sim.Machine, route chain, since time.Duration) time.Duration {
 	var perSync time.Duration
 	for _, f := range g.faults {

@@ -3,13 +3,31 @@ package invariant
 import (
 	"sort"
 	"time"
+
+	"hearsay/sim"
+	"hearsay/store"
 )
 
-// clockLead returns how far a timestamp that claims the given time may have been ahead of the true
-// time. A wrong clock stops counting clockMemory after its correction, because nodes with correct
-// clocks reject timestamps from the future.
-func (c *checker) clockLead(claimed time.Duration) time.Duration {
-	return c.leads.since(min(claimed, c.cluster.Now()) - clockMemory)
+// clockLead returns how far a timestamp that claims the given time for the writes of origin may
+// have been ahead of the true time. The writer issues such timestamps, or its region does in its
+// place. The clock of another region can raise them only by twice the maximum skew, because nodes
+// reject timestamps from the future.
+func (c *checker) clockLead(origin store.Origin, claimed time.Duration) time.Duration {
+	from := c.leadsFrom(claimed)
+	region := c.cfg.Topology.Home[c.cluster.Machine(origin.Node).Index()]
+	return min(c.leads.since(from), c.regionLeads[region].since(from)+2*c.cfg.MaxSkew)
+}
+
+// leadsFrom returns the time from which the leads of clocks count for a timestamp that claims the
+// given time. A wrong clock stops counting clockMemory after its correction.
+func (c *checker) leadsFrom(claimed time.Duration) time.Duration {
+	return min(claimed, c.cluster.Now()) - clockMemory
+}
+
+// noteLead records that the clock or the timestamps of m are ahead of the true time.
+func (c *checker) noteLead(m sim.Machine, by time.Duration) {
+	c.leads.add(c.cluster.Now(), by)
+	c.regionLeads[c.cfg.Topology.Home[m.Index()]].add(c.cluster.Now(), by)
 }
 
 // A leadHistory records how far the wall clocks and timestamps have been ahead of the true time. It

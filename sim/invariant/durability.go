@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"slices"
+	"time"
 
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
@@ -140,8 +141,26 @@ func (c *checker) checkNotLeaving(m sim.Machine, w *sim.ClientWrite) {
 	}
 }
 
+// A lostDisk is what the checker knew of a machine when its disk was destroyed or replaced.
+type lostDisk struct {
+	at time.Duration
+	machineState
+}
+
+// held reports whether the disk had version v of a key, or a newer one.
+func (d *lostDisk) held(h *keyHistory, v store.Version) bool {
+	return versionOf(d.conflicts.context(h).held).Compare(v) >= 0
+}
+
+// mayHaveReceived reports whether the write w had reached the machine of d, even out of order.
+func (c *checker) mayHaveReceived(d *lostDisk, w writeID) bool {
+	possible := d.conflicts.context(c.findWrite(w.Origin, w.seq).key).possible
+	return c.covers(d.vector, d.stable, w.Origin, w.seq) || uint64(possible.at(c.originNumber(w.Origin))) >= w.seq
+}
+
 // Left checks a successful drain of m. Its node must no longer be a member, and every acknowledged
-// write that m has must also be on some other machine.
+// write that m has must have been on some other machine when it was removed. A disk that is
+// destroyed after that is not the fault of the drain, whose report takes a few more messages.
 func (c *checker) Left(m sim.Machine) {
 	if _, member := c.epoch.Member(m.ID()); member {
 		c.violated(sim.Durability, m, "is reported to have left the cluster, but is a member of epoch %d", c.epoch.Number)
@@ -155,7 +174,8 @@ func (c *checker) Left(m sim.Machine) {
 				_, ok := c.holds(other, h.key, v)
 				return other != m && ok
 			}
-			if !slices.ContainsFunc(c.cluster.Machines(), hasCopy) {
+			hadCopy := func(d lostDisk) bool { return d.at >= c.removedAt[m.ID()] && d.held(h, v) }
+			if !slices.ContainsFunc(c.cluster.Machines(), hasCopy) && !slices.ContainsFunc(c.lostDisks, hadCopy) {
 				c.violated(sim.Durability, m, "has left the cluster with write %v of %v, which was acknowledged but is on no other machine",
 					v, h.key)
 			}
@@ -167,8 +187,6 @@ func (c *checker) Left(m sim.Machine) {
 // writes that the remaining members have, and discard all others. Writes with timestamps far in the
 // future are skipped, because the remaining members reject them.
 func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed membership.Removed) {
-	// A member whose disk has been destroyed since may have had writes that no other member has.
-	diskLost := slices.ContainsFunc(c.epoch.Members, func(member membership.Member) bool { return c.isLost(member.Node) })
 	for _, w := range c.timeline.writes {
 		if w.Origin.Node != removed.Node || c.writes[w.Version].farAhead {
 			continue
@@ -183,9 +201,14 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 				held = held || holds
 			}
 		}
+		// A member may have reported w, and lost its disk since.
+		held = held || slices.ContainsFunc(c.lostDisks, func(d lostDisk) bool {
+			_, stays := c.epoch.Member(d.node)
+			return stays && c.isLost(d.node) && c.mayHaveReceived(&d, w)
+		})
 		discarded := c.isDiscarded(w)
 		discardsTooMuch := discarded && shown
-		keepsTooMuch := !discarded && !held && !diskLost
+		keepsTooMuch := !discarded && !held
 		if discardsTooMuch || keepsTooMuch {
 			c.violated(sim.Durability, m,
 				"adopts epoch %d, whose cutoff is wrong for write %d of %v (discarded: %v, held by a remaining member: %v)",

@@ -62,8 +62,8 @@ func (c *checker) checkExpiredInTrueTime(m sim.Machine, e *store.Entry) {
 		gained += c.state[i].clock.lasting.gained
 	}
 	believed := lead + gained + leadResolution
-	// m has resolved the stable timestamp, so that is at most the maximum skew ahead of its clock.
-	resolved := max(c.state[m.Index()].clock.maxAhead, c.cfg.MaxSkew)
+	// m has resolved the stable timestamp, so its clock has been within the maximum skew of that.
+	resolved := c.state[m.Index()].latestWall + c.cfg.MaxSkew - c.cluster.Now()
 	if early > min(believed-c.cfg.GCMinAge, resolved) {
 		c.violated(sim.Expiration, m, "collects %s, which expires only in %v; no clock has stayed more than %v ahead for %v",
 			c.describe(e), early, lead, c.cfg.GCMinAge)

@@ -84,7 +84,10 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	for _, ofRegion := range []bool{true, false} {
 		claim := stalenessClaim{ofRegion: ofRegion}
 		if stale, known := a.Claims.StalenessOf(ofRegion, a.Now); known {
-			claim.atMost = now - c.claimedBefore(now, a.Now, stale)
+			// The history has one figure for the writes of all nodes, so it allows for every clock.
+			// checkStaleness has checked the replica below the profile for each writer.
+			stated := c.claimedBefore(now, a.Now, stale)
+			claim.atMost = now - stated.despite(c.leads.since(c.leadsFrom(stated.before)))
 		}
 		c.noteClaims(m, a.Key, a.Entry, now, ofRegion && a.Claims.LeaseValid(a.Now), claim) // one of the two has the lease's claim
 	}

@@ -53,7 +53,7 @@ func (c *checker) Archived(m sim.Machine) {
 // members knew that it was fenced.
 func (c *checker) wasRemovedOnRequest(m sim.Machine) bool {
 	removed, _ := c.epoch.WasRemoved(m.ID())
-	faults := c.cluster.FaultsSince(0)
+	faults := c.cluster.FaultsSince(c.state[m.Index()].diskSince)
 	asked := hasHit[fault.MemberForget](faults, m) || hasHit[fault.MemberLeave](faults, m) || hasHit[fault.MemberInterruptDrain](faults, m)
 	return asked && !removed.Offline
 }
@@ -127,7 +127,7 @@ func (h *restoreHistory) returnedOutOfOrder(v store.Version, s *sim.Source) bool
 // followed the discarded write of s. It must not do so within GCMinAge of the writer's removal.
 func (c *checker) mayHaveForgottenSince(s *sim.Source) bool {
 	removed, listed := c.epoch.WasRemoved(s.Version.Origin.Node)
-	latestClock := c.cluster.Now() + c.clockErrors.ahead + c.cfg.MaxSkew
+	latestClock := max(c.cluster.Now(), c.latestWall) + c.cfg.MaxSkew
 	return !listed || latestClock-trueTime(removed.MaxTimestamp.Wall) >= c.cfg.GCMinAge
 }
 
@@ -158,7 +158,7 @@ func (c *checker) checkReturned(m sim.Machine, w *sim.ClientWrite) {
 	c.stats.ReturnedExpirations++
 	off := trueTime(w.Expires*int64(time.Second)) - expires
 	if w.Delete { // the node takes the value for expired, as it would in a read
-		off = min(0, c.cluster.Now()+c.state[m.Index()].clock.maxAhead+clockDrift-expires)
+		off = min(0, c.cluster.Now()+c.state[m.Index()].clock.ahead+clockDrift-expires)
 	}
 	if off.Abs() > allowed {
 		c.violated(sim.Expiration, m, "brings back the write %v of %v with an expiration time that is off by %v", w.Source.Version, w.Key, off)

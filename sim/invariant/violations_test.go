@@ -42,6 +42,12 @@ func checkNotices(t *testing.T, invariant string, planted []plantedError) {
 	}
 }
 
+// lastClockIsAhead makes the clock of the last machine show a time an hour ahead.
+func lastClockIsAhead(c *checker) {
+	last := c.cluster.Machines()[c.cfg.Nodes-1]
+	c.noteWallClock(last, last.Clock().Wall+int64(time.Hour))
+}
+
 func TestViolationsOfLocalAvailability(t *testing.T) {
 	checkNotices(t, sim.LocalAvailability, []plantedError{
 		{"a node that stops accepting writes", func(t *testing.T, c *checker, m *harmedMachine) {
@@ -59,6 +65,11 @@ func TestViolationsOfLocalAvailability(t *testing.T) {
 		}},
 		{"an active node that refuses a write", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.WriteRefused(m, &sim.ClientWrite{ArrivedAt: c.cluster.Now()}, node.ErrNotReady)
+		}},
+		{"a node that recovers although no lost member is left", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.cluster = faultyCluster{Cluster: c.cluster, faults: []*sim.Fault{{Spec: fault.ClusterLoseMajority{}}}}
+			m.ReadView().State = node.Recovering
+			c.checkKeepsServing(m)
 		}},
 		{"a bookmark that waits for writes which its session has not seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.sessions[0].given = store.Bookmark{}
@@ -165,6 +176,11 @@ func TestViolationsOfHonestStaleness(t *testing.T) {
 			ackUnknownWrite(c, m, 0)
 			c.checkAckedThrough(m)
 		}},
+		{"the same while a clock in another region is ahead", func(t *testing.T, c *checker, m *harmedMachine) {
+			lastClockIsAhead(c)
+			ackUnknownWrite(c, m, 0)
+			c.checkAckedThrough(m)
+		}},
 		{"a stated staleness that ignores a write of level local", func(t *testing.T, c *checker, m *harmedMachine) {
 			loseAcked(t, c, m)
 			c.regionAcks = nil
@@ -202,6 +218,15 @@ func TestViolationsOfLastWriterWins(t *testing.T) {
 		{"a timestamp far ahead of every clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, time.Minute)
 		}},
+		{"a timestamp that is far ahead although only another clock was", func(t *testing.T, c *checker, m *harmedMachine) {
+			lastClockIsAhead(c)
+			acceptAt(t, c, m, time.Minute)
+		}},
+		{"a node that waits for its clock although only another one was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
+			lastClockIsAhead(c)
+			m.ReadView().WaitsForClock = true
+			c.checkFenced(m)
+		}},
 		{"a timestamp far behind its clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, -time.Minute)
 		}},
@@ -210,8 +235,7 @@ func TestViolationsOfLastWriterWins(t *testing.T) {
 			c.StepEnded(m, true)
 		}},
 		{"a node that is fenced although only another clock was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
-			other := c.cluster.Machines()[(m.Index()+1)%c.cfg.Nodes]
-			c.noteWallClock(other, other.Clock().Wall+int64(time.Hour))
+			lastClockIsAhead(c)
 			m.ReadView().Fenced = true
 			c.StepEnded(m, true)
 		}},
