@@ -15,10 +15,14 @@ jobs:
     name: ${{ matrix.check }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    env: # these take about 90 minutes on two cores
+      CHURN_SEEDS: 300000
+      RANDOM_SEEDS: 15000
+      CALM_SEEDS: 15000
     strategy:
       fail-fast: false
       matrix:
-        check: [test-long, race, sim, scenarios, fuzz, vulncheck, cross-all, differential, lessons, monitoring-test]
+        check: [test-long, race, sim, fresh-seeds, scenarios, fuzz, vulncheck, cross-all, differential, lessons, monitoring-test]
         include:
           - {check: guides-test, root: true}
           - {check: cluster-test, root: true}
