@@ -8,14 +8,15 @@ import (
 	"hearsay/store"
 )
 
-// clockLead returns how far a timestamp that claims the given time for the writes of origin may
-// have been ahead of the true time. The writer issues such timestamps, or its region does in its
-// place. The clock of another region can raise them only by twice the maximum skew, because nodes
-// reject timestamps from the future.
-func (c *checker) clockLead(origin store.Origin, claimed time.Duration) time.Duration {
+// clockLead returns how far a timestamp may have been ahead of the true time, if it tells m that it
+// has the writes of origin until the claimed time. The writer issues such timestamps, or its region
+// does in its place. The region of m may have issued one before the writer joined. The clock of a
+// third region can raise them only by twice the maximum skew, because nodes reject timestamps from
+// the future.
+func (c *checker) clockLead(m sim.Machine, origin store.Origin, claimed time.Duration) time.Duration {
 	from := c.leadsFrom(claimed)
-	region := c.cfg.Topology.Home[c.cluster.Machine(origin.Node).Index()]
-	return min(c.leads.since(from), c.regionLeads[region].since(from)+2*c.cfg.MaxSkew)
+	inRegion := func(of sim.Machine) time.Duration { return c.regionLeads[c.cfg.Topology.Home[of.Index()]].since(from) }
+	return min(c.leads.since(from), max(inRegion(c.cluster.Machine(origin.Node)), inRegion(m))+2*c.cfg.MaxSkew)
 }
 
 // leadsFrom returns the time from which the leads of clocks count for a timestamp that claims the
