@@ -5,18 +5,18 @@ import (
 	"time"
 
 	"hearsay/sim"
-	"hearsay/store"
 )
 
 // clockLead returns how far a timestamp may have been ahead of the true time, if it tells m that it
-// has the writes of origin until the claimed time. The writer issues such timestamps, or its region
-// does in its place. The region of m may have issued one before the writer joined. The clock of a
-// third region can raise them only by twice the maximum skew, because nodes reject timestamps from
-// the future.
-func (c *checker) clockLead(m sim.Machine, origin store.Origin, claimed time.Duration) time.Duration {
+// has the write a and all others until the claimed time. The writer issues such timestamps, or its
+// region does in its place. The region of m may have issued one before the writer joined. The clock
+// of a third region can raise them only by twice the maximum skew, because nodes reject timestamps
+// from the future. The lead of the write's own timestamp counts however long ago it was made.
+func (c *checker) clockLead(m sim.Machine, a *ack, claimed time.Duration) time.Duration {
 	from := c.leadsFrom(claimed)
 	inRegion := func(of sim.Machine) time.Duration { return c.regionLeads[c.cfg.Topology.Home[of.Index()]].since(from) }
-	return min(c.leads.since(from), max(inRegion(c.cluster.Machine(origin.Node)), inRegion(m))+2*c.cfg.MaxSkew)
+	recent := min(c.leads.since(from), max(inRegion(c.cluster.Machine(a.Origin.Node)), inRegion(m))+2*c.cfg.MaxSkew)
+	return max(recent, trueTime(a.Timestamp.Wall)-a.at)
 }
 
 // leadsFrom returns the time from which the leads of clocks count for a timestamp that claims the
