@@ -2,6 +2,7 @@ package progress
 
 import (
 	"slices"
+	"sort"
 
 	"hearsay/clock"
 )
@@ -132,6 +133,6 @@ func (m *marks) sorted() []clock.Timestamp {
 	for i := range all {
 		all[i] = m.at(i)
 	}
-	slices.SortFunc(all, clock.Timestamp.Compare)
+	sort.Slice(all, func(i, j int) bool { return all[i].Compare(all[j]) < 0 })
 	return all
 }

@@ -174,7 +174,7 @@ func (c *checker) Left(m sim.Machine) {
 				_, ok := c.holds(other, h.key, v)
 				return other != m && ok
 			}
-			hadCopy := func(d lostDisk) bool { return d.at >= c.removedAt[m.ID()] && d.held(h, v) }
+			hadCopy := func(d *lostDisk) bool { return d.at >= c.removedAt[m.ID()] && d.held(h, v) }
 			if !slices.ContainsFunc(c.cluster.Machines(), hasCopy) && !slices.ContainsFunc(c.lostDisks, hadCopy) {
 				c.violated(sim.Durability, m, "has left the cluster with write %v of %v, which was acknowledged but is on no other machine",
 					v, h.key)
@@ -202,9 +202,9 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 			}
 		}
 		// A member may have reported w, and lost its disk since.
-		held = held || slices.ContainsFunc(c.lostDisks, func(d lostDisk) bool {
+		held = held || slices.ContainsFunc(c.lostDisks, func(d *lostDisk) bool {
 			_, stays := c.epoch.Member(d.node)
-			return stays && c.isLost(d.node) && c.mayHaveReceived(&d, w)
+			return stays && c.isLost(d.node) && c.mayHaveReceived(d, w)
 		})
 		discarded := c.isDiscarded(w)
 		discardsTooMuch := discarded && shown
