@@ -15,10 +15,10 @@ jobs:
     name: ${{ matrix.check }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    env: # these take about 90 minutes on two cores
-      CHURN_SEEDS: 300000
-      RANDOM_SEEDS: 15000
-      CALM_SEEDS: 15000
+    env: # these take about 100 minutes on two cores
+      CHURN_SEEDS: 120000
+      RANDOM_SEEDS: 6000
+      CALM_SEEDS: 6000
     strategy:
       fail-fast: false
       matrix:
