@@ -9,7 +9,7 @@ import (
 
 // chunkHashes computes the hash of each chunk of a large value only once in a run. A chunk is
 // verified whenever it is sent, received or read, and SHA-256 would take a third of a run with many
-// such values. Its CRC, which is ten times as fast, shows that it is still the same.
+// such values. Its CRC, which is much cheaper, shows that it is still the same.
 type chunkHashes struct{ crcs map[store.Hash]uint32 }
 
 // hash returns the hash of a new chunk.
