@@ -50,7 +50,7 @@ func (n *Node) recordRemoval(wasFenced bool) {
 
 	now := n.step.now
 	trueWall := now.Wall + int64(n.engine.ClockSkew(now))
-	n.recordJump(n.hlc.Last(), time.Duration(trueWall-n.clocks.wall))
+	n.recordJump(clockJump{After: n.hlc.Last(), By: time.Duration(trueWall - n.clocks.wall)})
 	n.saveMeta(metaRemovedForClock, forClock)
 }
 
@@ -82,10 +82,7 @@ func (d *Discards) Save(e *store.Entry) (saved SavedEntry, discarded bool) {
 
 	corrected := *e
 	if hasTTL(e) {
-		ahead, certain := clockErrorAt(d.jumps, e.Version.Timestamp)
-		if !certain { // this limit is only as good as the clocks of the other members
-			ahead = min(ahead, time.Duration(e.Version.Timestamp.Wall-past.After.Wall))
-		}
+		ahead := clockErrorAt(d.jumps, e.Version.Timestamp)
 		corrected.Expires = max(1, e.Expires-int64(max(0, ahead).Round(time.Second)/time.Second))
 	}
 	return SavedEntry{Entry: &corrected, Past: past}, true

@@ -37,7 +37,11 @@ type returnDebt struct {
 func (c *checker) Archived(m sim.Machine) {
 	debt := &c.debts[m.Index()]
 	debt.keepsFiles = true
-	c.restores.removals[m.ID()] = removal{at: c.cluster.Now(), clockError: (trueTime(m.Clock().Wall) - c.cluster.Now()).Abs()}
+	c.restores.removals[m.ID()] = removal{
+		at:          c.cluster.Now(),
+		clockError:  (trueTime(m.Clock().Wall) - c.cluster.Now()).Abs(),
+		restartedAt: c.restores.restartedAt[m.Index()],
+	}
 	epoch := savedState(m).Membership.Epoch
 	if !c.state[m.Index()].fenced || c.wasRemovedOnRequest(m) {
 		return
@@ -60,8 +64,9 @@ func (c *checker) wasRemovedOnRequest(m sim.Machine) bool {
 
 // A removal describes when a removed node archived its store.
 type removal struct {
-	at         time.Duration
-	clockError time.Duration // of its wall clock, in either direction
+	at          time.Duration
+	clockError  time.Duration // of its wall clock, in either direction
+	restartedAt time.Duration // when its machine last restarted before that
 }
 
 // dropDebt forgets the writes whose file m has lost with its disk.
@@ -144,12 +149,15 @@ func (c *checker) checkReturned(m sim.Machine, w *sim.ClientWrite) {
 	}
 
 	expires := trueTime(first.Expires * int64(time.Second))
-	var allowed time.Duration
+	var allowed, uncounted time.Duration
 	if first.TTL != 0 {
 		accepted := c.restores.acceptances[w.Source.Version]
 		removal, archived := c.restores.removals[w.Source.Version.Origin.Node]
-		if !archived || accepted.machine != m.Index() || c.mayMisjudgeDurations(m, accepted.at) {
-			return
+		if !archived || accepted.machine != m.Index() || hasHit[fault.ClockDrift](c.cluster.FaultsSince(accepted.at), m) {
+			return // a node cannot tell how much of a drift came after the write
+		}
+		if removal.restartedAt > accepted.at || hasHit[fault.ProcSuspend](c.cluster.FaultsSince(accepted.at), m) {
+			uncounted = removal.at - accepted.at // its monotonic clock has missed some of this time
 		}
 		expires = min(expires, accepted.at+time.Duration(first.TTL)*time.Second)
 		allowed = c.tolerance() + time.Second + removal.clockError // expiration times are whole seconds
@@ -160,15 +168,7 @@ func (c *checker) checkReturned(m sim.Machine, w *sim.ClientWrite) {
 	if w.Delete { // the node takes the value for expired, as it would in a read
 		off = min(0, c.cluster.Now()+c.state[m.Index()].clock.ahead+clockDrift-expires)
 	}
-	if off.Abs() > allowed {
+	if off < -allowed || off > allowed+uncounted {
 		c.violated(sim.Expiration, m, "brings back the write %v of %v with an expiration time that is off by %v", w.Source.Version, w.Key, off)
 	}
-}
-
-// mayMisjudgeDurations reports whether, since the given time, the monotonic clock of m has drifted,
-// stopped or begun anew. Its node then cannot tell how far its wall clock was ahead at that time.
-func (c *checker) mayMisjudgeDurations(m sim.Machine, since time.Duration) bool {
-	faults := c.cluster.FaultsSince(since)
-	restarted := c.restores.restartedAt[m.Index()] > since
-	return restarted || hasHit[fault.ClockDrift](faults, m) || hasHit[fault.ProcSuspend](faults, m)
 }
