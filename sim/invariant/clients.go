@@ -86,7 +86,9 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 		if region && a.region == own.region && a.at < began {
 			// Only the newest write that the region acknowledged matters. If that write was lost
 			// with a disk, so were the older versions, because it had overwritten them there.
-			op.Region = required && !a.gone && c.answersForRegion(m)
+			// Two machines that run as the only node of their region each grant their own lease.
+			byOtherCopy := a.duplicate && a.Origin.Node == m.ID()
+			op.Region = required && !a.gone && !byOtherCopy && c.answersForRegion(m)
 			region = false
 		}
 		if required && !a.duplicate && a.at < began-stale.atMost {
