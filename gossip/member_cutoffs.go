@@ -16,6 +16,7 @@ type cutoffs struct {
 	cfg        *Config
 	replica    RemovalLog
 	membership removalState
+	snapshots  interface{ Required() bool }
 }
 
 // removalState is the part of the membership that says whose writes are accepted.
@@ -47,7 +48,7 @@ func (c *cutoffs) RejectReason(batch *LogBatch) string {
 // discarded it or may still do so.
 func (c *cutoffs) RejectsEntry(entry *store.Entry) bool {
 	origin := entry.Version.Origin
-	return c.membership.RejectsWrites(origin.Node) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
+	return c.isFrozen(origin) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
 }
 
 // Withholds reports whether envelope must not be sent, because it may bring a removed node the
@@ -64,10 +65,24 @@ func (c *cutoffs) Withholds(envelope Envelope) bool {
 	return removed && epoch.DiscardsAny(batch.Origin, batch.Through())
 }
 
-// AnyFrozen reports whether vector has an origin that is frozen. An origin is frozen while a ballot
-// to remove a member is undecided, and this node accepts none of its writes until the next epoch.
+// AnyFrozen reports whether vector has an origin that is frozen.
 func (c *cutoffs) AnyFrozen(vector store.VersionVector) bool {
-	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.membership.RejectsWrites(dot.Origin.Node) })
+	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.isFrozen(dot.Origin) })
+}
+
+// isFrozen reports whether this node accepts no writes of origin until the next epoch, because it
+// has told an undecided ballot which of them it has.
+//
+// Nothing is frozen for a required snapshot. The next ballot needs another report, and so waits for
+// that snapshot, and a cluster without a majority can reach no other epoch. The snapshot brings no
+// write that a ballot could discard, because its donor remains a member, and must report too.
+func (c *cutoffs) isFrozen(origin store.Origin) bool {
+	return c.membership.RejectsWrites(origin.Node) && !c.snapshots.Required()
+}
+
+// MayDonate reports whether this node may take its snapshot from the member id; see isFrozen.
+func (c *cutoffs) MayDonate(id store.NodeID) bool {
+	return !c.snapshots.Required() || !c.membership.RejectsWrites(id)
 }
 
 // Limits reports whether origin has a cutoff.

@@ -202,6 +202,33 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	}
 }
 
+// The next ballot waits for a required snapshot, so that must not wait for the ballot. Its donor
+// must be a member that remains, because the ballot may discard what another one has.
+func TestRequiredSnapshotAfterAReport(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
+	n.write(gone, "before", 10)
+	n.run(time.Second)
+	donorAnswers := false
+	n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
+		_, isPage := m.(*gossip.SnapshotPage)
+		return isMembership(m) || (isPage && from == a.peer.ID && !donorAnswers)
+	}
+	if _, ok := n.requestReport(b, gone); !ok {
+		t.Fatal("b makes no report")
+	}
+	n.deliver(a.peer.ID, b.peer.ID, stableAboveResolved(b))
+	n.run(10 * time.Second)
+	if !b.NeedsSnapshot() {
+		t.Fatal("b has taken its snapshot from the member that is being removed")
+	}
+	donorAnswers = true
+	n.until("b has installed its snapshot", func() bool { return !b.NeedsSnapshot() })
+	if !b.Membership().RejectsWrites(gone.peer.ID) {
+		t.Error("the ballot has ended, so the snapshot may have waited for it")
+	}
+}
+
 // A snapshot that only replaces trimmed rows can wait for a ballot, so no ballot may wait for it.
 func TestReportDuringAnOptionalSnapshot(t *testing.T) {
 	for _, reportedBefore := range []bool{false, true} {
