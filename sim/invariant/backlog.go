@@ -49,11 +49,16 @@ func (c *checker) plansSlowDisk() bool {
 
 // syncTime returns how long the slow disks in g need for the writes that m lacked at the time
 // since. A node syncs once for every node.MaxStepBytes, and later writes may take half of each
-// step. Every slow disk counts, because the node may fetch through any machine.
-func (c *checker) syncTime(g graph, m sim.Machine, route chain, since time.Duration) time.Duration {
+// step. Only the disks in the regions of m and of a's writer count, unless route passes through a
+// further machine.
+func (c *checker) syncTime(g graph, m sim.Machine, a *ack, route chain, since time.Duration) time.Duration {
+	home, writer := c.cfg.Topology.Home, c.cluster.Machine(a.Origin.Node)
+	isOnRoute := func(machine int) bool {
+		return route.links > 1 || home[machine] == home[m.Index()] || home[machine] == home[writer.Index()]
+	}
 	var perSync time.Duration
 	for _, f := range g.faults {
-		if s, ok := f.Spec.(fault.DiskSlow); ok {
+		if s, ok := f.Spec.(fault.DiskSlow); ok && slices.ContainsFunc(f.On, isOnRoute) {
 			perSync += s.By
 		}
 	}

@@ -21,13 +21,12 @@ const (
 
 // promisedChain returns a healthy chain that brings the write a to m, if the only faults in g
 // degrade a single link. Such a chain gets no time for a detour, so the bound itself applies.
-// Any machine that is unfit ends the promise, because the one try of a detour may lead to it.
 func (c *checker) promisedChain(g graph, a *ack, m sim.Machine) (route chain, promised bool) {
 	bound := c.cfg.PropagationBound
 	if bound < max(leastPromisedBound, leastPromisedRounds*c.cfg.StatusInterval, leastPromisedSkews*c.cfg.MaxSkew) {
 		return chain{}, false
 	}
-	if slices.Contains(g.unfit, true) || !c.isOneLink(g.faults) {
+	if !c.isOneLink(g.faults) {
 		return chain{}, false
 	}
 

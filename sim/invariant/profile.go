@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -84,10 +85,8 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	for _, ofRegion := range []bool{true, false} {
 		claim := stalenessClaim{ofRegion: ofRegion}
 		if stale, known := a.Claims.StalenessOf(ofRegion, a.Now); known {
-			// The history has one figure for the writes of all nodes, so it allows for every clock.
-			// checkStaleness has checked the replica below the profile for each writer.
 			stated := c.claimedBefore(now, a.Now, stale)
-			claim.atMost = now - stated.despite(c.leads.since(c.leadsFrom(stated.before)))
+			claim.atMost = now - stated.despite(c.leadOfMissed(m, a, stated.before))
 		}
 		c.noteClaims(m, a.Key, a.Entry, now, ofRegion && a.Claims.LeaseValid(a.Now), claim) // one of the two has the lease's claim
 	}
@@ -95,6 +94,24 @@ func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 		c.violated(sim.PropagationBound, m, "hides a write to %v, although the resulting staleness of %v exceeds the bound of %v",
 			a.Key, stale, c.cfg.PropagationBound)
 	}
+}
+
+// leadOfMissed returns the greatest clockLead of the writes that a misses. The history has one
+// figure for all of them.
+func (c *checker) leadOfMissed(m sim.Machine, a *sim.Answer, claimed time.Duration) (lead time.Duration) {
+	h := c.keys[a.Key]
+	if h == nil {
+		return 0
+	}
+	for _, id := range slices.Backward(h.versions) {
+		if id.Compare(versionOf(a.Entry)) <= 0 {
+			break
+		}
+		if w := c.findWrite(id.Origin, id.seq); w != nil {
+			lead = max(lead, c.clockLead(m, &ack{at: w.at, writeID: id}, claimed))
+		}
+	}
+	return lead
 }
 
 // checkHidden checks w.Hidden, the version that the node says a profile hid from the client of w.
