@@ -48,7 +48,7 @@ func (c *cutoffs) RejectReason(batch *LogBatch) string {
 // discarded it or may still do so.
 func (c *cutoffs) RejectsEntry(entry *store.Entry) bool {
 	origin := entry.Version.Origin
-	return c.isFrozen(origin) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
+	return c.IsFrozen(origin) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
 }
 
 // Withholds reports whether envelope must not be sent, because it may bring a removed node the
@@ -67,20 +67,20 @@ func (c *cutoffs) Withholds(envelope Envelope) bool {
 
 // AnyFrozen reports whether vector has an origin that is frozen.
 func (c *cutoffs) AnyFrozen(vector store.VersionVector) bool {
-	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.isFrozen(dot.Origin) })
+	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.IsFrozen(dot.Origin) })
 }
 
-// isFrozen reports whether this node accepts no writes of origin until the next epoch, because it
+// IsFrozen reports whether this node accepts no writes of origin until the next epoch, because it
 // has told an undecided ballot which of them it has.
 //
 // Nothing is frozen for a required snapshot. The next ballot needs another report, and so waits for
 // that snapshot, and a cluster without a majority can reach no other epoch. The snapshot brings no
 // write that a ballot could discard, because its donor remains a member, and must report too.
-func (c *cutoffs) isFrozen(origin store.Origin) bool {
+func (c *cutoffs) IsFrozen(origin store.Origin) bool {
 	return c.membership.RejectsWrites(origin.Node) && !c.snapshots.Required()
 }
 
-// MayDonate reports whether this node may take its snapshot from the member id; see isFrozen.
+// MayDonate reports whether this node may take its snapshot from the member id; see IsFrozen.
 func (c *cutoffs) MayDonate(id store.NodeID) bool {
 	return !c.snapshots.Required() || !c.membership.RejectsWrites(id)
 }

@@ -207,8 +207,6 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 func TestRequiredSnapshotAfterAReport(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
-	n.write(gone, "before", 10)
-	n.run(time.Second)
 	donorAnswers := false
 	n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 		_, isPage := m.(*gossip.SnapshotPage)
@@ -217,6 +215,7 @@ func TestRequiredSnapshotAfterAReport(t *testing.T) {
 	if _, ok := n.requestReport(b, gone); !ok {
 		t.Fatal("b makes no report")
 	}
+	unreported := n.write(gone, "only the donor has it", 10)
 	n.deliver(a.peer.ID, b.peer.ID, stableAboveResolved(b))
 	n.run(10 * time.Second)
 	if !b.NeedsSnapshot() {
@@ -224,6 +223,9 @@ func TestRequiredSnapshotAfterAReport(t *testing.T) {
 	}
 	donorAnswers = true
 	n.until("b has installed its snapshot", func() bool { return !b.NeedsSnapshot() })
+	if got := b.replica.vector.At(gone.origin); got != unreported.Seq {
+		t.Errorf("b covers %d writes of the member that is being removed, want %d like its donor", got, unreported.Seq)
+	}
 	if !b.Membership().RejectsWrites(gone.peer.ID) {
 		t.Error("the ballot has ended, so the snapshot may have waited for it")
 	}
