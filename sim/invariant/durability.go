@@ -201,6 +201,8 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 				held = held || holds
 			}
 		}
+		// A lone survivor of a recovery can receive w in the step in which it decides.
+		held = held || c.coveredBy(m, w.Origin, w.seq)
 		// A member may have reported w, and lost its disk since.
 		held = held || slices.ContainsFunc(c.lostDisks, func(d *lostDisk) bool {
 			_, stays := c.epoch.Member(d.node)
