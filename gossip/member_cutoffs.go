@@ -110,6 +110,16 @@ func (c *cutoffs) Clamp(vector store.VersionVector) store.VersionVector {
 	return clamped
 }
 
+// Surviving is like Clamp, but also lowers a dot that is on a discarded write below the cutoff.
+func (c *cutoffs) Surviving(vector store.VersionVector) (lowered store.VersionVector) {
+	for _, dot := range vector {
+		if dot.Seq = c.membership.Epoch().LastSurviving(dot.Origin, dot.Seq); dot.Seq > 0 {
+			lowered = append(lowered, dot)
+		}
+	}
+	return lowered
+}
+
 // maxRowsAboveGaps limits how many rows HeldRanges lists that arrived out of order, and so are not
 // counted in the version vector.
 const maxRowsAboveGaps = 1 << 16

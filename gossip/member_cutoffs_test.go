@@ -250,6 +250,33 @@ func TestReportDuringAnOptionalSnapshot(t *testing.T) {
 	}
 }
 
+// Row 2 only stands for a discarded write. If b counted it, and the holder of write 3 were removed
+// next, the version vector of b would be above the new cutoff for good.
+func TestVectorDoesNotStopAtADiscardedWrite(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
+	n.write(gone, "first", 10)
+	n.run(time.Second)
+	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+	n.write(gone, "discarded", 10)
+	kept := n.write(gone, "kept", 10)
+	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: 1}, membership.SeqRange{Origin: gone.origin, From: 2, Through: 3})
+
+	n.run(time.Millisecond)
+	filler := logBatch(kept)
+	filler.From--
+	filler.Entries = []*store.Entry{n.write(a, "kept", 10)}
+	n.deliver(a.peer.ID, b.peer.ID, filler)
+	n.run(time.Second)
+	if got := b.replica.vector.At(gone.origin); got != 1 {
+		t.Errorf("with the copy alone, the version vector is at %d, want 1", got)
+	}
+	n.deliver(a.peer.ID, b.peer.ID, logBatch(kept))
+	if got := b.replica.vector.At(gone.origin); got != 3 {
+		t.Errorf("with the surviving write, the version vector is at %d, want 3", got)
+	}
+}
+
 // Members fetch the surviving writes above a gap, and skip the discarded numbers a bounded amount
 // at a time. The resolved timestamp waits until they have finished.
 func TestDiscardedNumbersAreSkipped(t *testing.T) {

@@ -70,21 +70,25 @@ func (a *appliedRows) Mark(origin store.Origin, through uint64) {
 	}
 }
 
-// AdvanceVector advances the version vector of origin over the applied rows, and stops before the
-// first row that waits for a large value. The vector has moved if seq is greater than old.
-func (a *appliedRows) AdvanceVector(origin store.Origin) (old, seq uint64) {
-	old = a.replica.VersionVector().At(origin)
-	seq = a.Through(origin)
+// Complete returns the last applied row of origin before the first that waits for a large value.
+func (a *appliedRows) Complete(origin store.Origin) uint64 {
 	if first, waits := a.firstWait(origin); waits {
-		seq = min(seq, first-1)
+		return min(a.Through(origin), first-1)
 	}
+	return a.Through(origin)
+}
+
+// AdvanceVector advances the version vector of origin to seq, which must not exceed Complete. The
+// vector has moved if seq is greater than old.
+func (a *appliedRows) AdvanceVector(origin store.Origin, seq uint64) (old uint64) {
+	old = a.replica.VersionVector().At(origin)
 	if seq >= a.vector.At(origin) {
 		a.vector.Reset(origin, 0)
 	}
 	if seq > old {
 		a.replica.Advance(origin, seq)
 	}
-	return old, seq
+	return old
 }
 
 // OutOfOrder returns the rows of origin that were applied above a gap. The caller must not modify

@@ -80,6 +80,20 @@ func (e *Epoch) IsDiscarded(origin store.Origin, seq uint64) bool {
 	})
 }
 
+// LastSurviving returns the last write of origin up to seq that was not discarded, or 0.
+func (e *Epoch) LastSurviving(origin store.Origin, seq uint64) (last uint64) {
+	if !e.IsDiscarded(origin, seq) {
+		return seq
+	}
+	i, _ := e.findRemoved(origin.Node)
+	for _, r := range e.Removed[i].Ranges {
+		if r.Origin == origin && r.Through < seq {
+			last = r.Through
+		}
+	}
+	return last
+}
+
 // DiscardsAny reports whether any write of origin up to seq was discarded. A client that has seen
 // write seq may have seen the discarded write too.
 func (e *Epoch) DiscardsAny(origin store.Origin, seq uint64) bool {
