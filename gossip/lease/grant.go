@@ -94,6 +94,9 @@ func (g *Group) tryGrant(p *peer, set ID) bool {
 	if g.own == nil || !g.own.grantor || g.grantsPaused || waits {
 		return false
 	}
+	if !p.inRegion {
+		return false // a removed node can remain a grantor, and in the holder set, for a long time
+	}
 	if set != g.hardState.Holders.ID || !g.hardState.Holders.Has(p.id) {
 		return false
 	}

@@ -194,6 +194,18 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 	}
 }
 
+func TestRemovedGrantorGetsNoLease(t *testing.T) {
+	for want, region := range map[bool][]store.NodeID{true: {"a", "b"}, false: {"b"}} {
+		g := lease.New("g", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
+		g.Configure(7, region, []store.NodeID{"a", "b", "g"})
+		holders := lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: []store.NodeID{"a", "b"}}
+		g.Receive(clock.Reading{}, "a", &lease.Message{Step: lease.Request, Holders: holders, GrantorEpoch: 7})
+		if out := g.TakeMessages(nil, coversNothing); len(out) != 1 || out[0].Message.Granted != want {
+			t.Errorf("the region has the members %v: reply to a %+v, want granted = %v", region, out, want)
+		}
+	}
+}
+
 // The vectors of former grantors cover only the writes that a majority of those grantors had.
 func TestNewGrantorsSendTheirVectors(t *testing.T) {
 	g, now := leasedPair(t)
