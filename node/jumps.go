@@ -12,8 +12,8 @@ import (
 // records the jumps of its expiration clock. The last jump is the one to the cluster's time, at the
 // removal. The error at the time of a write is then what the later jumps have taken back.
 //
-// A node cannot tell a downtime or a suspension from a jump forward. It takes them for jumps, because
-// the value then lives longer by their length, whereas a jump that it overlooked would end the TTL
+// A node cannot tell a downtime or a suspension from a jump forward. It takes them for jumps,
+// because the value then lives longer by their length, whereas an overlooked jump would end the TTL
 // early. It does not go by the timestamps of other members, whose clocks may have been ahead too.
 
 // maxJumps is the number of recent jumps that a node remembers. Each restart can add one.
