@@ -66,6 +66,19 @@ func TestChurnSeeds(t *testing.T) {
 	}
 }
 
+// In this run, two stopped nodes are forgotten, and restart while the news of that is lost. They
+// would grant each other leases if the operator had declared them switched off.
+func TestChurnOperatorMakesNoFalseDeclaration(t *testing.T) {
+	cfg := sim.Churn(1799815292793)
+	if v := engine.Run(cfg, invariant.All()).Violation; v != nil {
+		t.Error(v)
+	}
+	cfg.CautiousForget = false
+	if engine.Run(cfg, invariant.All()).Violation == nil {
+		t.Error("the false declaration does no harm, so this test needs another seed")
+	}
+}
+
 // Situations that a run reaches only if its faults lead to a removal at the right moment.
 const (
 	removedTwice    = "two epochs removed members"
