@@ -134,13 +134,15 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 
 // requestReport sends s a Prepare that removes gone. It returns the writes of gone that s reports
 // in its Promise, and whether s reports at all.
-func (n *net) requestReport(s, gone *site) (held []membership.SeqRange, ok bool) {
+func (n *net) requestReport(s *site, gone ...*site) (held []membership.SeqRange, ok bool) {
 	n.t.Helper()
 	m := membership.Message{
-		Step:     membership.Prepare,
-		Number:   s.Membership().Epoch().Number + 1,
-		Removals: []store.NodeID{gone.peer.ID},
-		Ballot:   membership.Ballot{Round: s.replica.hardState.Promised.Round + 1, Node: "a1"},
+		Step:   membership.Prepare,
+		Number: s.Membership().Epoch().Number + 1,
+		Ballot: membership.Ballot{Round: s.replica.hardState.Promised.Round + 1, Node: "a1"},
+	}
+	for _, removed := range gone {
+		m.Removals = append(m.Removals, removed.peer.ID)
 	}
 	if err := s.Receive(n.now, "a1", &gossip.MembershipMessage{Message: m}); err != nil {
 		n.t.Fatal(err)
@@ -228,6 +230,27 @@ func TestRequiredSnapshotAfterAReport(t *testing.T) {
 	}
 	if !b.Membership().RejectsWrites(gone.peer.ID) {
 		t.Error("the ballot has ended, so the snapshot may have waited for it")
+	}
+}
+
+// A required snapshot has no donor if an undecided ballot removes every member that has the data.
+// A ballot that keeps one of them must then get a report, because only the next epoch frees it.
+func TestReportWhileEveryDonorIsBeingRemoved(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	a, b, c := n.sites[0], n.sites[1], n.sites[2]
+	n.run(time.Second)
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isMembership(m) }
+	if _, ok := n.requestReport(b, a, c); !ok {
+		t.Fatal("b makes no report before its snapshot")
+	}
+	n.settle()
+	n.deliver(a.peer.ID, b.peer.ID, stableAboveResolved(b))
+	if _, ok := n.requestReport(b, c); !ok || !b.NeedsSnapshot() {
+		t.Errorf("b reports: %v, needs a snapshot: %v; want both", ok, b.NeedsSnapshot())
+	}
+	n.settle()
+	if _, ok := n.requestReport(b, a, c); ok {
+		t.Error("b reports to a ballot that removes every donor")
 	}
 }
 
