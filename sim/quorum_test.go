@@ -67,41 +67,45 @@ func TestQuorumCall(t *testing.T) {
 		responses: responses{has(2, 0)},
 		rounds:    "query[0 1 2]",
 	}, {
-		name: "a write goes to the node that answers first", quorum: plain, kind: put,
-		responses: responses{refuses(2, node.ErrBookmarkAhead), has(1, 5), has(1, 8), has(1, 8), has(0, 8)},
-		rounds:    "query[0 1 2] store[1] confirm[0 1 2]b8", version: 8,
+		name: "a write goes to the node that is ready first", quorum: plain, kind: put,
+		responses: responses{refuses(2, node.ErrDiskFull), has(1, 0), has(1, 8), has(1, 8), has(0, 8)},
+		rounds:    "probe[0 1 2] store[1] confirm[0 1 2]b8", version: 8,
 	}, {
 		name: "a write that reads first follows the newest version", quorum: abd, kind: put,
-		responses: responses{has(2, 5), has(0, 7), has(2, 8), has(2, 8), has(0, 8)},
-		rounds:    "query[0 1 2] store[2]b7 confirm[0 1 2]b8", version: 8,
+		responses: responses{has(1, 0), has(2, 5), has(0, 7), has(1, 8), has(1, 8), has(0, 8)},
+		rounds:    "probe[0 1 2] query[0 1 2] store[1]b7 confirm[0 1 2]b8", version: 8,
 	}, {
 		name: "a write for one node needs no confirmation", quorum: sim.Quorum{Write: 1}, kind: put,
 		responses: responses{has(2, 5), has(2, 8)},
-		rounds:    "query[0 1 2] store[2]", version: 8,
+		rounds:    "probe[0 1 2] store[2]", version: 8,
 	}, {
 		name: "a get without a quorum fails", quorum: plain, kind: get,
 		responses: responses{has(2, 5)},
 		rounds:    "query[0 1 2]", outcome: consistency.Fail, refusal: sim.ErrNoQuorum,
 	}, {
 		name: "so does a write that was never sent", quorum: abd, kind: put,
-		responses: responses{has(2, 5)},
-		rounds:    "query[0 1 2]", outcome: consistency.Fail, refusal: sim.ErrNoQuorum,
+		responses: responses{has(2, 0), has(2, 5)},
+		rounds:    "probe[0 1 2] query[0 1 2]", outcome: consistency.Fail, refusal: sim.ErrNoQuorum,
+	}, {
+		name: "or that no node was ready for", quorum: plain, kind: put,
+		responses: responses{refuses(2, node.ErrDiskFull)},
+		rounds:    "probe[0 1 2]", outcome: consistency.Fail, refusal: node.ErrDiskFull,
 	}, {
 		name: "a write without a response is unknown", quorum: plain, kind: put,
 		responses: responses{has(2, 5)},
-		rounds:    "query[0 1 2] store[2]", outcome: consistency.Info,
+		rounds:    "probe[0 1 2] store[2]", outcome: consistency.Info,
 	}, {
 		name: "a write fails if its node lacks what was read", quorum: abd, kind: put,
-		responses: responses{has(2, 5), has(0, 7), refuses(2, behind)},
-		rounds:    "query[0 1 2] store[2]b7", outcome: consistency.Fail, refusal: sim.ErrQuorumBehind,
+		responses: responses{has(2, 0), has(2, 5), has(0, 7), refuses(2, behind)},
+		rounds:    "probe[0 1 2] query[0 1 2] store[2]b7", outcome: consistency.Fail, refusal: sim.ErrQuorumBehind,
 	}, {
 		name: "a node that is catching up is to blame if it would have sufficed", quorum: plain, kind: put,
 		responses: responses{has(2, 5), has(2, 8), has(2, 8), refuses(0, behind)},
-		rounds:    "query[0 1 2] store[2] confirm[0 1 2]b8", outcome: consistency.Info, version: 8, refusal: sim.ErrQuorumBehind,
+		rounds:    "probe[0 1 2] store[2] confirm[0 1 2]b8", outcome: consistency.Info, version: 8, refusal: sim.ErrQuorumBehind,
 	}, {
 		name: "and not if a silent one was needed too", quorum: sim.Quorum{Write: 3}, kind: put,
 		responses: responses{has(2, 5), has(2, 8), has(2, 8), refuses(0, behind)},
-		rounds:    "query[0 1 2] store[2] confirm[0 1 2]b8", outcome: consistency.Info, version: 8, refusal: sim.ErrNoQuorum,
+		rounds:    "probe[0 1 2] store[2] confirm[0 1 2]b8", outcome: consistency.Info, version: 8, refusal: sim.ErrNoQuorum,
 	}} {
 		t.Run(tt.name, func(t *testing.T) {
 			call := tt.quorum.Begin(tt.kind, 3)

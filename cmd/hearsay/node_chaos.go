@@ -29,7 +29,7 @@ type chaosFlags struct {
 func (f *chaosFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.enabled, "chaos", false, "let 'hearsay chaos' inject faults into this node; never use it with real data")
 	cmd.Flags().StringVar(&f.wan, "wan", "none", "with --chaos, latency between regions: "+
-		"aws (measured medians), none, or a CSV file with the columns from,to,rtt_ms and optionally mbit_s")
+		wanValues)
 }
 
 // run runs the node with emulated faults. The command runs twice: a parent process serves the fault
@@ -41,7 +41,7 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	case cfg.DiskReserve == 0:
 		return usageError("--chaos needs a --disk-reserve above 0, because otherwise the node would not notice a full disk")
 	}
-	matrix, err := readDelays(f.wan)
+	matrix, err := readDelays(f.wan, wan.MaxRegions)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,10 +44,23 @@ func addReportFlags(cmd *cobra.Command) *runFlags {
 func addRunFlags(cmd *cobra.Command) *runFlags {
 	f := addReportFlags(cmd)
 	cmd.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the run; a SCENARIO runs all of its own seeds unless this is set")
-	cmd.Flags().StringToStringVar(&f.variant, "variant", nil,
-		"run only the variants of SCENARIO that have this value under vary, such as bookmark=none; may be repeated")
+	cmd.Flags().Func("variant",
+		"run only the variants of SCENARIO that have this `NAME=VALUE` under vary, such as bookmark=none; may be repeated", f.addVariant)
 	cmd.Flags().BoolVar(&f.verbose, "verbose", false, "also print the results and the raw counters of each run")
 	return f
+}
+
+// addVariant reads a value of --variant. All that follows the first = is the value, commas too.
+func (f *runFlags) addVariant(setting string) error {
+	name, value, ok := strings.Cut(setting, "=")
+	if !ok {
+		return errors.New("want NAME=VALUE")
+	}
+	if f.variant == nil {
+		f.variant = map[string]string{}
+	}
+	f.variant[name] = value
+	return nil
 }
 
 // namesReport reports whether --report names a file.
@@ -80,7 +94,7 @@ func (f *runFlags) job(path string) (*experiment.Job, error) {
 		if len(file.Variants[0]) == 0 {
 			return nil, usageError("%s has no variants; remove --variant", path)
 		}
-		return nil, usageError("%s has no such variant; its variants are %q", path, file.Variants)
+		return nil, usageError("%s has no such variant; give --variant once for each name; its variants are %q", path, file.Variants)
 	}
 	// The results have these notes too, but real nodes take minutes to produce them, and a dry run
 	// has none.
@@ -161,7 +175,7 @@ func (d *runDisplay) Finished(run *scenario.Run, result *report.Run, took time.D
 		text += run.Result.Counters(took)
 	}
 	if outputFormat(d.cmd) == "markdown" {
-		fmt.Fprintf(&d.appendix, "\n```\n%s```\n", text)
+		fmt.Fprintf(&d.appendix, "\n%s\n", report.CodeBlock(text))
 		return nil
 	}
 	printed := printedRun{Run: *result, text: text}

@@ -34,7 +34,6 @@ func TestRegionNameIsNeverAPath(t *testing.T) {
 		"plan.yaml": "plan: v1\nseed: 1\ntopology:\n  regions: [../thesis]\n  home: [0]\n" +
 			"network: {paths: [[{least: 1ms}]]}\n",
 		"lesson.yaml": strings.Replace(lesson.Template, "id: toronto", "id: ../thesis", 1),
-		"wan.csv":     "from,to,rtt_ms\nfra,../thesis,10\n",
 	}
 	for name, text := range files {
 		writeFile(t, name, text)
@@ -46,7 +45,6 @@ func TestRegionNameIsNeverAPath(t *testing.T) {
 		"chaos run variable.yaml":          "variable.yaml:5:13:",
 		"chaos run plan.yaml":              "plan.yaml:4:12:",
 		"sim lesson lesson.yaml":           "lesson.yaml:12:12:",
-		"dev --wan wan.csv --regions 1":    "line 2:",
 		"sim explore scenario.yaml":        "scenario.yaml:4:18:",
 		"chaos run --dry-run nowhere.yaml": "nowhere.yaml:4:13:",
 	} {

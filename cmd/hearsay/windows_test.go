@@ -24,7 +24,7 @@ func TestFilesFromWindows(t *testing.T) {
 	if r := hearsay(t, "sim", "run", mistake); !strings.Contains(r.stderr, "s.yaml:5:") {
 		t.Errorf("a mistake in line 5 of a scenario is reported as %q", r.stderr)
 	}
-	if _, err := readDelays(saveOnWindows(t, "wan.csv", "from,to,rtt_ms\na,b,80\n")); err != nil {
+	if _, err := readDelays(saveOnWindows(t, "wan.csv", "from,to,rtt_ms\na,b,80\n"), 2); err != nil {
 		t.Error(err)
 	}
 	must(t, "kv", "bulk", "put", saveOnWindows(t, "bulk.json", "[\n"+`{"key": "a", "value": "1"}`+"\n]\n"))

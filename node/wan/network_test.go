@@ -3,12 +3,10 @@ package wan_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,63 +45,6 @@ func TestAWS(t *testing.T) {
 	}
 	if rtt, _ := m.RTT("us-east", "eu-west"); rtt != 69560*time.Microsecond {
 		t.Errorf("RTT(us-east, eu-west) = %v, want 69.56ms", rtt)
-	}
-}
-
-func TestLoad(t *testing.T) {
-	const header = "from,to,rtt_ms\n"
-	many := strings.Builder{}
-	for i := range wan.MaxRegions {
-		fmt.Fprintf(&many, "hub,r%d,1\n", i)
-	}
-	tests := []struct {
-		name, file string
-		want       string // part of the error, empty for none
-	}{
-		{"both directions", header + "# far\na,b,10\nb,a,20.5\n", ""},
-		{"one direction serves both", header + "a,b,10\n", ""},
-		{"empty", "", "no rows"},
-		{"no header", "a,b,10\n", "line 1: the header must be from,to,rtt_ms"},
-		{"too few fields", header + "a,b\n", "line 2: wrong number of fields"},
-		{"not a number", header + "a,b,10\nb,a,fast\n", `line 3: rtt_ms is "fast"`},
-		{"not finite", header + "a,b,NaN\n", `line 2: rtt_ms is "NaN"`},
-		{"negative", header + "a,b,-1\n", `line 2: rtt_ms is "-1"`},
-		{"too long", header + "a,b,60001\n", "line 2: rtt_ms"},
-		{"a duplicate row", header + "a,b,1\n# again\na,b,2\n", "line 4: duplicate row"},
-		{"within a region", header + "a,a,1\n", "line 2:"},
-		{"no name", header + ",a,1\n", "line 2: invalid region name"},
-		{"a name that is a path", header + "a,b,1\na,../c,1\n", `line 3: invalid region name "../c"`},
-		{"a pair is missing", header + "a,b,1\nb,c,1\n", `no row between "a" and "c"`},
-		{"bandwidth", "from,to,rtt_ms,mbit_s\na,b,10,100\n", ""},
-		{"no limit in one direction", "from,to,rtt_ms,mbit_s\na,b,10,100\nb,a,10,\n", ""},
-		{"no bandwidth at all", "from,to,rtt_ms,mbit_s\na,b,10,0\n", `line 2: mbit_s is "0"`},
-		{"another column", "from,to,rtt_ms,loss\na,b,10,0\n", "line 1: the header must be"},
-		{"too many fields", header + "a,b,1,100\n", "line 2: wrong number of fields"},
-		{"too many regions", header + many.String(), "line 65: more than 64 regions"},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), "wan.csv")
-			if err := os.WriteFile(path, []byte(tt.file), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			m, err := wan.Load(path)
-			if tt.want != "" {
-				if err == nil || !strings.Contains(err.Error(), tt.want) {
-					t.Fatalf("Load of %q: error %v, want one with %q", tt.file, err, tt.want)
-				}
-				return
-			}
-			if err != nil {
-				t.Fatalf("Load of %q: %v", tt.file, err)
-			}
-			if rtt, ok := m.RTT("b", "a"); !ok || rtt < 10*time.Millisecond {
-				t.Errorf("RTT(b, a) = %v, %v, want at least 10ms", rtt, ok)
-			}
-		})
-	}
-	if _, err := wan.Load(filepath.Join(t.TempDir(), "none.csv")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("Load of a missing file: %v, want %v", err, os.ErrNotExist)
 	}
 }
 

@@ -78,6 +78,8 @@ func (q *quorums) asked(e *event) {
 		call.refuse(m.index, node.ErrBookmarkBehind)
 	case err != nil:
 		call.refuse(m.index, err)
+	case e.phase == sim.Probe:
+		m.deliver(input{source: q, kind: sim.ClientRequest, op: new(call.session.op), opSize: node.WriteOverhead})
 	case e.phase == sim.Store:
 		write := call.session.op
 		write.bookmark = call.bookmark
@@ -90,6 +92,23 @@ func (q *quorums) asked(e *event) {
 			Next: q.bookmarks.Seal(m.readView.ShortenBookmark(tracker.Bookmark)),
 		}
 		call.respond(m.index, response, m.inputDelay(1))
+	}
+}
+
+// applyInput adds a probe to the open step of a machine.
+func (q *quorums) applyInput(machine int, in *input) {
+	m := q.fleet.machines[machine]
+	m.feed(node.ProbeRequest{Ticket: m.tickets.openRequest(in)})
+}
+
+// probeDone sends the reply of m to the probe for the write op.
+func (q *quorums) probeDone(m *machine, op *operation, refusal error) {
+	switch call := q.awaiting(&event{other: op.session, id: op.ordinal, phase: sim.Probe}); {
+	case call == nil:
+	case refusal != nil:
+		call.refuse(m.index, refusal)
+	default:
+		call.respond(m.index, sim.Response{}, 0)
 	}
 }
 

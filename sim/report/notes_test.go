@@ -12,11 +12,17 @@ import (
 
 // reportOf runs each variant of a short scenario in three regions.
 func reportOf(text string) *Report {
-	f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntime: 10s\ntopology: {regions: [fra, nyc, tokyo]}\n" + text)))
-	r := &Report{Detailed: MaxDetailed}
-	for _, v := range f.Variants {
-		run := sim.Must(sim.Must(f.Case(v, 1)).Run(nil))
-		r.Add(r.Analyze(run, 0))
+	return reportOfFile("scenario: v1\nname: x\ntime: 10s\ntopology: {regions: [fra, nyc, tokyo]}\n" + text)
+}
+
+func reportOfFile(text string) *Report {
+	f := sim.Must(scenario.Parse([]byte(text)))
+	r := &Report{Name: f.Name, Detailed: MaxDetailed}
+	for seed := range f.Seeds.Count {
+		for _, v := range f.Variants {
+			run := sim.Must(sim.Must(f.Case(v, f.Seeds.From+seed)).Run(nil))
+			r.Add(r.Analyze(run, 0))
+		}
 	}
 	r.Summarize()
 	return r

@@ -42,7 +42,7 @@ func TestEveryOutputNamesTheDefaults(t *testing.T) {
 	r.Add(r.Analyze(sim.Must(c.Run(nil)), 0))
 	s := r.Summarize()
 	for _, output := range []string{s.String(), s.Markdown(), s.Defaults} {
-		if want := "Defaults in use: 20 sessions, 20 requests a second"; !strings.Contains(output, want) {
+		if want := "Defaults in use: 1200 sessions, 20 requests a second"; !strings.Contains(output, want) {
 			t.Errorf("want %q in\n%s", want, output)
 		}
 	}

@@ -395,11 +395,11 @@ func TestOneSeedAtRiskIsEnough(t *testing.T) {
 		name, text string
 		want       scenario.Code
 	}{
-		{name: "few clients read their own write", text: ownWrites + "workload: {keys: {count: 40}}"},
+		{name: "few clients read their own write", text: ownWrites + "workload: {sessions: 20, keys: {count: 40}}"},
 		{name: "a short period often has no request", text: "assert: {expect: latency, within: 30ms, le: 1s}"},
 		{
 			name: "no seed of one variant is at risk",
-			text: ownWrites + "vary: {n: [1, 1000000]}\nworkload: {keys: {count: '${n}'}}",
+			text: ownWrites + "vary: {n: [1, 1000000]}\nworkload: {sessions: 20, keys: {count: '${n}'}}",
 			want: scenario.Coverage,
 		},
 		{

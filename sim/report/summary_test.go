@@ -106,8 +106,8 @@ func TestSummaryText(t *testing.T) {
 	}
 	got := r.Summarize().String()
 	for _, line := range []string{
-		"x\nHow long?\n\n       Time until a write is on\nloss   every node\n----   ---------------------------\n",
-		"0%     12.0 ± 5.0 ms\n5%     130 ± 127 ms (2 of 3 seeds)\n\nMeans over 3 seeds",
+		"x\nHow long?\n\n             Time until a write is on\nloss         every node\n----------   ----------------------------\n",
+		"0%           12.0 ± 5.0 ms\n5%           130 ± 127 ms (2 of 3 seeds)\ndifference   +117 ± 114 ms (2 of 3 seeds)\n\nMeans over 3 seeds",
 		"✗ Time: at most 130ms [140ms; fails in 1 of 6 runs, with loss=5%]",
 		`Note: "Time until a write is on every node" has values that were not measured`,
 		"Seed 2, loss=5%: ", "Failed in 1 of 6 runs: a metric is out of range.",

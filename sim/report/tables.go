@@ -4,16 +4,22 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
+	"strconv"
+	"strings"
 
 	"hearsay/sim/scenario"
 )
 
 // A Table is one aspect of a report in tabular form. Except in the summary, each row starts with
-// the seed and the variant of its run.
+// the seed and the variant of its run, and ends with a column for each parameter.
 type Table struct {
 	Name string
 	Rows [][]string // the first row has the names of the columns
+
+	parameters parameterColumns
 }
 
 // The web app has the same patterns in sim/web/src/report/csv.ts.
@@ -44,8 +50,111 @@ func (t *Table) CSV() []byte {
 	return b.Bytes()
 }
 
-func newTable(name string, columns ...string) *Table {
-	return &Table{Name: name, Rows: [][]string{append([]string{"seed", "variant"}, columns...)}}
+func formatCell(v float64) string { return strconv.FormatFloat(v, 'g', 9, 64) }
+
+// Table returns metrics, which belong to s, with a row for each metric and variant. Times are in
+// seconds, and low and high are the limits of the 95 % confidence interval. If a metric has a
+// period, the columns from and to follow. The last columns have the parameters as numbers.
+func (s *Summary) Table(metrics []Metric) *Table {
+	numeric := numericParameters(s.Variants)
+	t := &Table{
+		Name: "summary",
+		Rows: [][]string{
+			append(s.parameters(), "metric", "part", "unit", "seeds", "mean", "low", "high", "samples", "missing", "censored"),
+		},
+	}
+	overTime := slices.ContainsFunc(metrics, func(m Metric) bool { return !m.Period.IsZero() })
+	if overTime {
+		t.Rows[0] = append(t.Rows[0], "from", "to")
+	}
+	t.Rows[0] = append(t.Rows[0], numeric.names()...)
+	for _, m := range metrics {
+		for i, e := range m.Estimates {
+			if e == nil {
+				continue
+			}
+			var low, high string
+			if e.Interval != nil {
+				low, high = formatCell(e.Interval.Low), formatCell(e.Interval.High)
+			}
+			part := strings.Join(m.Part.Values(), " ")
+			row := append(s.Variants[i].Settings.Values(), m.Label, part, m.Unit, strconv.Itoa(e.Seeds), formatCell(e.Mean), low, high)
+			row = append(row, fmt.Sprint(e.Samples), fmt.Sprint(e.Missing), fmt.Sprint(e.Censored))
+			if !m.Period.IsZero() {
+				row = append(row, formatCell(m.Period.From), formatCell(m.Period.To))
+			} else if overTime {
+				row = append(row, "", "")
+			}
+			t.Rows = append(t.Rows, append(row, numeric.cells(s.Variants[i].Settings)...))
+		}
+	}
+	return t
+}
+
+// A parameterColumn shows one of the parameters that a scenario varies.
+type parameterColumn struct {
+	name  string
+	index int               // of the parameter in a variant
+	cells map[string]string // by the value of the parameter
+}
+
+type parameterColumns []parameterColumn
+
+// textParameters returns a column for each parameter, with its values as the file has them.
+func textParameters(variants []Variant) (columns parameterColumns) {
+	for _, v := range variants {
+		for i, setting := range v.Settings {
+			if i == len(columns) {
+				columns = append(columns, parameterColumn{name: setting.Name, index: i, cells: map[string]string{}})
+			}
+			columns[i].cells[setting.Value] = setting.Value
+		}
+	}
+	return columns
+}
+
+// numericParameters returns a column for each parameter whose values are numbers with a unit, so
+// that a spreadsheet can plot them. The name of such a column ends with the unit, as in lag_s.
+func numericParameters(variants []Variant) (columns parameterColumns) {
+	for _, c := range textParameters(variants) {
+		values := slices.Sorted(maps.Keys(c.cells))
+		numbers, unit := scenario.Magnitudes(values)
+		if unit == "" {
+			continue
+		}
+		c.name += "_" + unit
+		for i, value := range values {
+			c.cells[value] = formatCell(numbers[i])
+		}
+		columns = append(columns, c)
+	}
+	return columns
+}
+
+func (columns parameterColumns) names() (all []string) {
+	for _, c := range columns {
+		all = append(all, c.name)
+	}
+	return all
+}
+
+func (columns parameterColumns) cells(v scenario.Variant) (all []string) {
+	for _, c := range columns {
+		all = append(all, c.cells[v[c.index].Value])
+	}
+	return all
+}
+
+func (r *Report) newTable(name string, columns ...string) *Table {
+	parameters := slices.Concat(textParameters(r.tally.variants), numericParameters(r.tally.variants))
+	header := slices.Concat([]string{"seed", "variant"}, columns)
+	for _, parameter := range parameters.names() {
+		if slices.Contains(header, parameter) { // a program that finds columns by name would get the wrong one
+			parameter = "vary_" + parameter
+		}
+		header = append(header, parameter)
+	}
+	return &Table{Name: name, Rows: [][]string{header}, parameters: parameters}
 }
 
 func (t *Table) add(run *Run, fields ...any) {
@@ -53,7 +162,7 @@ func (t *Table) add(run *Run, fields ...any) {
 	for _, f := range fields {
 		row = append(row, fmt.Sprint(f))
 	}
-	t.Rows = append(t.Rows, row)
+	t.Rows = append(t.Rows, append(row, t.parameters.cells(run.Variant)...))
 }
 
 // addMetrics adds a row for each metric of run, under the title that it has in the summary.
@@ -81,10 +190,10 @@ func (t *Table) addMetrics(run *Run) {
 
 // Tables returns the data of all runs. Times are in seconds.
 func (r *Report) Tables() []*Table {
-	measurements := newTable("metrics", "metric", "value", "unit", "of", "missing", "censored")
-	properties := newTable("properties", "property", "violations", "checked")
-	refusals := newTable("refusals", "operation", "region", "reason", "count")
-	traffic := newTable("traffic", "class", "from", "to", "messages", "bytes")
+	measurements := r.newTable("metrics", "metric", "value", "unit", "of", "missing", "censored")
+	properties := r.newTable("properties", "property", "violations", "checked")
+	refusals := r.newTable("refusals", "operation", "region", "reason", "count")
+	traffic := r.newTable("traffic", "class", "from", "to", "messages", "bytes")
 
 	for _, run := range r.Runs {
 		measurements.addMetrics(run)

@@ -138,6 +138,9 @@ func (s *Summary) table() [][]string {
 			rows[1+i] = append(rows[1+i], text(e))
 		}
 	}
+	if s.hasDifferences() {
+		rows = append(rows, s.differenceRow(metrics))
+	}
 	return rows
 }
 
@@ -189,44 +192,6 @@ func (s *Summary) parameters() (names []string) {
 		names = append(names, setting.Name)
 	}
 	return names
-}
-
-// Table returns metrics, which belong to s, with a row for each metric and variant. Times are in
-// seconds, and low and high are the limits of the 95 % confidence interval. If a metric has a
-// period, the columns from and to follow.
-func (s *Summary) Table(metrics []Metric) *Table {
-	number := func(v float64) string { return strconv.FormatFloat(v, 'g', 9, 64) }
-	t := &Table{
-		Name: "summary",
-		Rows: [][]string{
-			append(s.parameters(), "metric", "part", "unit", "seeds", "mean", "low", "high", "samples", "missing", "censored"),
-		},
-	}
-	overTime := slices.ContainsFunc(metrics, func(m Metric) bool { return !m.Period.IsZero() })
-	if overTime {
-		t.Rows[0] = append(t.Rows[0], "from", "to")
-	}
-	for _, m := range metrics {
-		for i, e := range m.Estimates {
-			if e == nil {
-				continue
-			}
-			var low, high string
-			if e.Interval != nil {
-				low, high = number(e.Interval.Low), number(e.Interval.High)
-			}
-			part := strings.Join(m.Part.Values(), " ")
-			row := append(s.Variants[i].Settings.Values(), m.Label, part, m.Unit, strconv.Itoa(e.Seeds), number(e.Mean), low, high)
-			row = append(row, fmt.Sprint(e.Samples), fmt.Sprint(e.Missing), fmt.Sprint(e.Censored))
-			if !m.Period.IsZero() {
-				row = append(row, number(m.Period.From), number(m.Period.To))
-			} else if overTime {
-				row = append(row, "", "")
-			}
-			t.Rows = append(t.Rows, row)
-		}
-	}
-	return t
 }
 
 const (
@@ -403,12 +368,7 @@ func Scale(value float64, unit string) (name string, factor float64) {
 func formatEstimate(mean float64, margin *float64, unit string) string {
 	name, factor := Scale(mean, unit)
 	scaled := mean * factor
-	const maxDecimals = 4
-	magnitude := func(v float64) int { return int(math.Floor(math.Log10(v))) }
-	decimals := 0
-	if scaled > 0 {
-		decimals = min(max(2-magnitude(scaled), 0), maxDecimals)
-	}
+	decimals := decimalsFor(scaled)
 	if unit == "share" && scaled > 99 && scaled < 100 {
 		decimals = min(1-magnitude(100-scaled), maxDecimals)
 	}
@@ -426,3 +386,15 @@ func formatEstimate(mean float64, margin *float64, unit string) string {
 	}
 	return strings.TrimSpace(number(mean) + " ± " + number(*margin) + " " + name)
 }
+
+const maxDecimals = 4
+
+// decimalsFor returns how many decimals show three significant digits of v.
+func decimalsFor(v float64) int {
+	if v <= 0 {
+		return 0
+	}
+	return min(max(2-magnitude(v), 0), maxDecimals)
+}
+
+func magnitude(v float64) int { return int(math.Floor(math.Log10(v))) }

@@ -10,12 +10,21 @@ import (
 const Command Verb = "command"
 
 // DropDefaultWorkload removes the clients that c has only because its file names neither a workload
-// nor a script. Call it if an application takes their place.
+// nor a script, and their lead-in. Call it if an application takes their place.
 func (c *Case) DropDefaultWorkload() {
-	if c.defaultWorkload {
-		c.Config.Workloads = []sim.Workload{}
-		c.Defaults = Defaults{}
+	if !c.defaultWorkload {
+		return
 	}
+	if c.file.leadIn > 0 && !c.seeksBugs { // a plan has times of its own
+		f := *c.file
+		f.leadIn = 0
+		if shorter, err := f.Case(c.Variant, c.Config.Seed); err == nil {
+			c.Config.Warmup, c.Config.For, c.Config.Faults = shorter.Config.Warmup, shorter.Config.For, shorter.Config.Faults
+			c.Asserts = shorter.Asserts
+		}
+	}
+	c.Config.Workloads = []sim.Workload{}
+	c.Defaults = Defaults{}
 }
 
 func commandVerdict(app *application.Result) Verdict {

@@ -75,10 +75,10 @@ func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) 
 	default:
 		add("%d requests a second", defaultRate/perSecond)
 	}
-	if s.Keys.Count == nil {
+	if s.Keys.Count == nil && !w.OwnKeys {
 		add("%d keys", w.Keys)
 	}
-	if s.Keys.Popularity == nil && w.Keys > 1 {
+	if s.Keys.Popularity == nil && w.Keys > 1 && !w.OwnKeys {
 		add("no hot keys")
 	}
 	if len(pairs(s.Mix)) == 0 && !w.Counter {

@@ -1,7 +1,9 @@
 package scenario
 
 import (
+	"slices"
 	"strings"
+	"sync"
 
 	"hearsay/sim"
 )
@@ -106,7 +108,42 @@ func (r *reader) popularity(n distribution, keys int) []uint64 {
 	if strings.Contains(exponent, "..") {
 		exponent = "swarm(" + exponent + ")"
 	}
-	return zipf(keys, r.parse(n, exponent, thousandths, 0, maxZipfExponent))
+	return zipfTables.get(keys, r.parse(n, exponent, thousandths, 0, maxZipfExponent))
+}
+
+// zipfTables is shared by all runs, because the table for a million keys takes longer than a short
+// run. Nobody modifies a table.
+var zipfTables zipfCache
+
+// A zipfCache has the latest results of zipf, oldest first.
+type zipfCache struct {
+	mu     sync.Mutex
+	tables []zipfTable
+}
+
+type zipfTable struct {
+	exponent int64
+	sums     []uint64
+}
+
+// maxZipfTables bounds a zipfCache to 64 MB.
+const maxZipfTables = 8
+
+// get is like zipf. The table for fewer ranks is the beginning of that for more.
+func (c *zipfCache) get(n int, exponent int64) []uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, t := range c.tables {
+		if t.exponent == exponent && len(t.sums) >= n {
+			return t.sums[:n:n]
+		}
+	}
+	if len(c.tables) == maxZipfTables {
+		c.tables = slices.Delete(c.tables, 0, 1)
+	}
+	sums := zipf(n, exponent)
+	c.tables = append(c.tables, zipfTable{exponent: exponent, sums: sums})
+	return sums
 }
 
 // zipf returns the cumulative weights of n ranks. The exponent is in thousandths.

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -86,6 +87,74 @@ func TestDecoderStopsAtItsLimit(t *testing.T) {
 		}
 		if got := numbers[mistakes]; got != want {
 			t.Errorf("the number after %d mistakes is %d, want %d", mistakes, got, want)
+		}
+	}
+}
+
+func TestNamesAboveAValueAreLimited(t *testing.T) {
+	const want = "the name of this field is too long"
+	name := func(n int) string { return strings.Repeat("k", n) }
+	checkLimit(t, maxPath-1, want, func(n int) string { return "scenario: v1\n" + name(n) + ": [1]" })
+	checkLimit(t, maxPath-102, want, func(n int) string { return "scenario: v1\n" + name(100) + ":\n  - " + name(n) + ": 1" })
+	checkLimit(t, maxPath-102, want, func(n int) string { return "scenario: v1\n" + name(100) + ": [{" + name(n) + ": 1}]" })
+}
+
+func TestBlanksAreLimited(t *testing.T) {
+	for _, layout := range [][3]string{
+		{"faults:\n", "-\n", "name: x"},
+		{"faults:\n", "  - # no. N\n", "name: x"},
+		{"vary:\n", "  aN:\n", "name: x"},
+		{"vary: {", "aN: ,", "b: 1}"},
+		{"vary: {", "aN,", "b: 1}"},
+	} {
+		checkLimit(t, maxBlanks, "without a value", func(n int) string {
+			text := "scenario: v1\n" + layout[0]
+			for i := range n {
+				text += strings.ReplaceAll(layout[1], "N", fmt.Sprint(i))
+			}
+			return text + layout[2]
+		})
+	}
+}
+
+func TestFieldsInLinesAreLimited(t *testing.T) {
+	fields := func(n int, format string) string {
+		var all strings.Builder
+		for i := range n {
+			fmt.Fprintf(&all, format, i)
+		}
+		return all.String()
+	}
+	const head, advice = "scenario: v1\nnetwork:\n  matrix_rtt_ms:", "matrix_rtt_ms: latencies.csv"
+	checkLimit(t, maxFieldsInLines, advice, func(n int) string { return head + fields(n, "\n    a-b%d: 1") })
+
+	// A long list is no such mapping, and has no blanks, whether or not it is indented.
+	for _, text := range []string{
+		head + " {" + fields(2*maxFieldsInLines, "a-b%d: 1, ") + "}",
+		"faults:" + fields(2*maxFieldsInLines, "\n- id: %d\n  on:\n  - a"),
+	} {
+		if _, err := parseYAML(text); err != nil {
+			t.Errorf("%.50q: %v", text, err)
+		}
+	}
+}
+
+func TestFileMustBeUTF8(t *testing.T) {
+	_, err := Parse([]byte("scenario: v1\nname: x\ndoc: Z\xfcrich\n"))
+	if want := "3:1: this line is not UTF-8"; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("Parse = %v, want %s", err, want)
+	}
+}
+
+func TestZipfTablesAreKeptAndBounded(t *testing.T) {
+	var c zipfCache
+	large := c.get(100, 990)
+	if small := c.get(10, 990); &small[0] != &large[0] || !slices.Equal(small, zipf(10, 990)) {
+		t.Errorf("the table for 10 keys is %v, want the beginning of that for 100", small)
+	}
+	for exponent := range int64(2 * maxZipfTables) {
+		if got := c.get(10, exponent); !slices.Equal(got, zipf(10, exponent)) || len(c.tables) > maxZipfTables {
+			t.Errorf("the table for %d is %v, and %d are kept", exponent, got, len(c.tables))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
@@ -65,6 +66,38 @@ func (r *Run) shortRunNotes() []string {
 		"so it understates how often and how far reads are stale: raise time.run, or leave it out"}
 }
 
+// clockNotes says so if the file shifts a clock, and measures only what hides the effect of that on
+// the order of writes.
+func (r *Run) clockNotes() []string {
+	shiftsClock := func(f sim.Fault) bool {
+		return !isDrawn(f) && (fault.Is[fault.ClockStep](f.Spec) || fault.Is[fault.ClockDrift](f.Spec))
+	}
+	hidesOrder := func(a Assertion) bool {
+		return a.Verb == Measure && slices.Contains([]string{"stale_reads", "staleness", "conflicts"}, a.Subject)
+	}
+	const others = "stores with plain timestamps, such as Cassandra, lose more writes to a wrong clock, " +
+		"because hearsay lets a write win over all that its node has seen"
+	switch asserts := r.Case.Asserts; {
+	case !slices.ContainsFunc(r.Case.Config.Faults, shiftsClock), r.Case.fileAsksAbout(consistency.Linearizable):
+		return nil
+	case slices.ContainsFunc(asserts, func(a Assertion) bool { return a.Verb == Measure && a.Subject == inversions }):
+		return []string{others}
+	case slices.ContainsFunc(asserts, hidesOrder) && !r.Case.fileAsksAbout(consistency.NoLWWInversion):
+		return []string{"a wrong clock makes writes lose to earlier ones, which shows in " + inversions +
+			", and not in stale reads or conflicts; " + others}
+	}
+	return nil
+}
+
+// fileAsksAbout reports whether any variant of the file has an assertion about p.
+func (c *Case) fileAsksAbout(p consistency.Property) bool {
+	return c.file != nil && slices.ContainsFunc(items(c.file.spec.Assert), func(n object[assertionSpec]) bool {
+		return slices.ContainsFunc(verbs, func(verb Verb) bool { return strings.HasPrefix(source(field(n, string(verb))), string(p)) })
+	})
+}
+
+const inversions = string(consistency.NoLWWInversion) + ".violated"
+
 // overloadNotes says so if the file measures freshness behind a limited link, and its clients
 // write more than that link carries until the run ends. Under such a load, the time of a write
 // grows in proportion to when it is made, so that of the last quarter is 7/3 of the second one's.
@@ -92,8 +125,8 @@ func (r *Run) overloadNotes() []string {
 		"and a longer run would give worse results: lower the load, or end it with until"}
 }
 
-// detourNotes says so if the file measures the effect of a cut or delayed link, and the writes
-// have taken another way.
+// detourNotes says so if the file measures the effect of a faulty link, and the writes have taken
+// another way.
 func (r *Run) detourNotes() []string {
 	if !slices.ContainsFunc(r.Case.Asserts, measuresFreshness) || !slices.ContainsFunc(r.Case.Config.Faults, r.wasBypassed) {
 		return nil
@@ -103,7 +136,8 @@ func (r *Run) detourNotes() []string {
 }
 
 // wasBypassed reports whether f cuts or delays a link, and the median write of its first half
-// reached the far end sooner than that link allows.
+// reached the far end sooner than that link allows. Other faults of a link imply no such time, but
+// nodes leave the link only by a detour, which they report.
 func (r *Run) wasBypassed(f sim.Fault) bool {
 	hasThirdParty := len(f.From)+len(f.To) < len(r.Case.Config.Topology.Home)
 	if len(f.From) == 0 || len(f.To) == 0 || !hasThirdParty || isDrawn(f) {
@@ -115,6 +149,8 @@ func (r *Run) wasBypassed(f sim.Fault) bool {
 		least = delay.By - delay.By/thousand*time.Duration(delay.Jitter.Permille())
 	} else if f.IsPartition() {
 		least = half
+	} else {
+		return fault.ClassOf(f.Spec) == fault.Degrades && r.Result.Stats.Count(gossip.DetourTried{}.EventName()) > 0
 	}
 	if least == 0 || half <= 0 {
 		return false
@@ -239,7 +275,7 @@ func (r *Run) queueNotes() []string {
 	}
 	note := "requests waited for their own client, which sends one request at a time; that affects latencies, failures " +
 		"and lost updates: raise sessions, unless you study bookmarks or what a single client sees"
-	if !r.Case.Logs.IsZero() {
+	if r.Case.Replays() {
 		note += "; in a log, also leave the column client empty"
 	}
 	return []string{note}
@@ -249,6 +285,7 @@ func (r *Run) queueNotes() []string {
 func (r *Run) oftenQueued() bool {
 	type tally struct{ sent, late int }
 	tallies := make([]tally, len(r.Case.Config.Workloads))
+	measuredFrom := r.Case.MeasuredFrom()
 	var bySession []*tally
 	for i, w := range r.Case.Config.Workloads {
 		for range w.Sessions {
@@ -258,7 +295,7 @@ func (r *Run) oftenQueued() bool {
 	for i := range uint32(r.History.Len()) {
 		op := r.History.Op(i)
 		inWorkload := op.Session >= 0 && op.Session < len(bySession)
-		if !inWorkload || op.Continues || op.Invoked < r.Case.PreloadEnd() {
+		if !inWorkload || op.Continues || op.Invoked < measuredFrom {
 			continue
 		}
 		bySession[op.Session].sent++

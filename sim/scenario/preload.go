@@ -80,9 +80,10 @@ func (r *reader) preload(workloads list[workloadSpec], cfg *sim.Config) {
 		return
 	}
 
-	quarter := cfg.Warmup / 4
+	end := cfg.Warmup - r.leadIn
+	quarter := end / 4
 	sessions := min(len(puts), preloadSessions)
-	w := sim.Workload{Preload: true, Sessions: sessions, Begin: quarter, End: cfg.Warmup, Replay: make([][]sim.Row, sessions)}
+	w := sim.Workload{Preload: true, Sessions: sessions, Begin: quarter, End: end, Replay: make([][]sim.Row, sessions)}
 	region := completeRegion(cfg)
 	for i, put := range puts {
 		put.At = quarter / time.Duration(len(puts)) * time.Duration(i)
@@ -103,7 +104,7 @@ func (r *reader) initialKeys(s *workloadSpec, w *sim.Workload) (all []sim.Row) {
 	if log == nil {
 		for i := range w.Keys {
 			size := w.Size.Sample(sim.Rand(r.seed, "preloaded size", uint64(i)))
-			all = append(all, sim.Row{Key: sim.KeyName(i), Size: int32(size)})
+			all = append(all, sim.Row{Key: w.KeyName(i), Size: int32(size)})
 		}
 		return all
 	}
@@ -114,7 +115,7 @@ func (r *reader) initialKeys(s *workloadSpec, w *sim.Workload) (all []sim.Row) {
 	}
 	maxSize := int32(r.maxValueSize(s))
 	seen := map[string]bool{}
-	for _, row := range log.rows[:played] {
+	for _, row := range log.Rows[:played] {
 		if row.Kind == consistency.List {
 			continue // its key need not exist
 		}
@@ -142,11 +143,13 @@ func completeRegion(cfg *sim.Config) int {
 	return max(slices.Index(lacksNode, false), 0)
 }
 
-// PreloadEnd returns the time before which operations only fill the store, or 0 if c preloads no
+// preloadEnd returns the time before which operations only fill the store, or 0 if c preloads no
 // keys.
-func (c *Case) PreloadEnd() time.Duration {
-	if slices.ContainsFunc(c.Config.Workloads, func(w sim.Workload) bool { return w.Preload }) {
-		return c.Config.Warmup
+func (c *Case) preloadEnd() time.Duration {
+	for _, w := range c.Config.Workloads {
+		if w.Preload {
+			return w.End
+		}
 	}
 	return 0
 }
@@ -155,7 +158,7 @@ func (c *Case) PreloadEnd() time.Duration {
 // returns "".
 func (r *Run) whyNotPreloaded() string {
 	cfg := &r.Result.Config
-	if r.Case.PreloadEnd() == 0 || isShrunk(cfg) || r.Index.PreloadedBy(int64(cfg.Warmup-hiddenFor(cfg))) {
+	if end := r.Case.preloadEnd(); end == 0 || isShrunk(cfg) || r.Index.PreloadedBy(int64(end-hiddenFor(cfg))) {
 		return ""
 	}
 	return "not all preloaded keys were readable everywhere when the warmup ended: raise time.warmup"

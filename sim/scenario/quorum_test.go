@@ -22,7 +22,7 @@ topology: {regions: [a, b, c]}
 
 const nearAndFar = threeSites + "network: {matrix_rtt_ms: {a-b: 20, a-c: 200, b-c: 190}"
 
-// faultyQuorums has cuts, delays, crashes, pauses and skew.
+// faultyQuorums has cuts, delays, crashes, pauses, skew, and slow and full disks.
 const faultyQuorums = `scenario: v1
 name: faulty-quorums
 vary: {abd: [false, true]}
@@ -45,6 +45,8 @@ swarm:
     - {do: proc.crash, count: 1..3, restart_after: 100ms..2s}
     - {do: proc.pause, count: 1..2, for: 50ms..2s}
     - {do: clock.step, count: 1..2, by: -400ms..400ms, for: 2s..8s}
+    - {do: disk.slow, by: 20ms..300ms, for: 1s..4s}
+    - {do: disk.full, for: 500ms..3s}
 assert: [{always: contract}, {expect: availability, ge: 80%}]
 `
 
@@ -65,7 +67,7 @@ func withoutUnseenWrites(ops []consistency.Op) []consistency.Op {
 func TestOnlyABDIsLinearizable(t *testing.T) {
 	first, seeds := uint64(1), uint64(100)
 	if !testenv.Long() {
-		seeds = 12
+		first, seeds = 50, 12 // Porcupine rejects plain majorities in only one seed of about thirty, such as 55
 	}
 	if *quorumSeeds != "" {
 		if _, err := fmt.Sscanf(*quorumSeeds, "%d+%d", &first, &seeds); err != nil {
@@ -231,6 +233,35 @@ faults: [{at: 0s, do: proc.slow, on: a, by: 50ms}]
 assert: [{expect: latency, quantile: p50, ge: 20ms, le: 20ms}]`)
 }
 
+func TestQuorumHidesOneBadNode(t *testing.T) {
+	for _, bad := range []string{"disk.slow, by: 200ms", "disk.full", "disk.stall", "clock.step, by: -20s", "clock.step, by: 20s"} {
+		for _, abd := range []string{"false", "true"} {
+			mustHold(t, `scenario: v1
+name: one-bad-node
+time: {formed: true, run: 6s}
+topology: {regions: [{id: us-east, nodes: 3}]}
+workload: {arrival: 30/s, keys: 10, read: quorum, write: quorum, write_back: `+abd+`, read_first: `+abd+`}
+faults: [{at: 0s, on: us-east-3, do: `+bad+`}]
+assert: [{expect: latency, quantile: max, le: 10ms, after: 2s}]`)
+		}
+	}
+}
+
+func TestQuorumNeedsFixedMembers(t *testing.T) {
+	const clients = nearAndFar + "}\ntime: 20s\nvary: {w: [local, 2]}\nworkload: {write: '${w}'}\n"
+	for _, faults := range []string{
+		"faults: {at: 1s, do: member.join, on: c}",
+		"faults: {at: 1s, do: member.forget, on: c, by: a}",
+		"faults: {at: 1s, do: member.leave, on: c}",
+		"faults: {at: 1s, for: 19s, do: member.leave, on: c}",
+		"swarm: {plan: [{do: [proc.crash, proc.pause, member.join]}]}",
+	} {
+		_, err := scenario.Parse([]byte(clients + faults))
+		wantError(t, err, "a quorum counts a fixed set of nodes")
+	}
+	parse(t, clients+"faults: [{at: 1s, for: 5s, do: member.leave, on: c}, {at: 1s, do: member.join, on: b, when: {w: local}}]")
+}
+
 func TestNotesAboutQuorums(t *testing.T) {
 	const (
 		thinLinks = nearAndFar + `, bandwidth: 2Mbit}
@@ -251,7 +282,6 @@ workload: {sessions: 600, weights: {a: 1}, arrival: 20/s, mix: {put: 100%}, keys
 		{"those of two workloads overlap", healthy + "workload: [{sessions: 500, mix: {get: 100%}, read: 2}, " +
 			"{sessions: 500, mix: {put: 100%}, write: 2}]\nassert: {measure: stale_reads}", ""},
 		{"writes wait for all", healthy + "workload: {sessions: 500, read: 1, write: all}\nassert: {measure: stale_reads}", ""},
-		{"a node is forgotten", healthy + "workload: {sessions: 500, read: 2}\nfaults: {at: 1s, do: member.forget, on: c, by: a}", "forgotten"},
 		{"reads are stale", healthy + "workload: {sessions: 500, keys: 1, read: 1, write: 1}\nassert: {measure: stale_reads}", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -162,32 +162,33 @@ assert:
 }
 
 func TestBadLogIsRefusedWithItsLine(t *testing.T) {
-	const first = logHeader + "5,a,put,k,1\n"
-	var manyRegions strings.Builder
-	for i := range 400 {
-		fmt.Fprintf(&manyRegions, "6,r%d,get,k,\n", i)
-	}
-	for want, log := range map[string]string{
-		"1: the header has no column op":         "time,region,key\n",
-		"2: the log has no requests":             logHeader,
-		`3: region is "mars", want a or b`:       first + "6,mars,get,k,\n",
-		`4: op is "set"`:                         first + "\n6,a,set,k,1\n",
-		`3: time is "6m"`:                        first + "6m,a,get,k,\n",
-		`3: time is "1700000000000"`:             first + "1700000000000,a,get,k,\n",
-		"3: time goes back by 1s":                first + "4,a,get,k,\n",
-		"3: time is more than 24 hours":          first + "86406,a,get,k,\n",
-		"3: key has 0 bytes":                     first + "6,a,get,,\n",
-		"3: key has 513 bytes":                   first + "6,a,get," + strings.Repeat("k", 513) + ",\n",
-		`3: key is "\x1b[2J"`:                    first + "6,a,get,\x1b[2J,\n",
-		`3: size is ""`:                          first + "6,a,put,k,\n",
-		`3: size is "26214401"`:                  first + "6,a,put,k,26214401\n",
-		"3: the row has 4 fields, want 5":        first + "6,a,get,k\n",
-		`3: extraneous or missing "`:             first + "6,a,get,\"k,\n7,a,get,k\",\n",
-		"3: the row is longer than 16 KiB":       first + strings.Repeat("k", 16<<10+1),
-		"402: the log has more than 400 regions": first + manyRegions.String(),
-	} {
-		_, err := scenario.ParseWith([]byte(replays), writeLog(t, log))
+	for want, row := range map[string]string{`3: region is "mars", want a or b`: "6,mars,get,k,", `3: op is "set"`: "6,a,set,k,1"} {
+		_, err := scenario.ParseWith([]byte(replays), writeLog(t, logHeader+"5,a,put,k,1\n"+row))
 		wantError(t, err, "log.csv:"+want)
+	}
+}
+
+func TestLogMustNotHideItsClients(t *testing.T) {
+	const (
+		asks    = "workload: {replay: log.csv}\nassert: [{measure: read_your_writes.violated}]"
+		unknown = "time,region,op,key,user_id\n0,a,get,k,ann\n"
+	)
+	for _, tt := range []struct {
+		fields, log string
+		refused     bool
+	}{
+		{asks, unknown, true},
+		{"workload: {replay: log.csv, session: {bookmark: causal}}", unknown, true},
+		{"workload: {replay: log.csv}\nassert: [{measure: stale_reads}]", unknown, false},
+		{asks, ",time,region,op,key\n0,0,a,get,k\n", false},
+		{asks, "time,region,op,key,user_id,client\n0,a,get,k,ann,\n", false},
+	} {
+		_, err := scenario.ParseWith([]byte(far+tt.fields), writeLog(t, tt.log))
+		if tt.refused {
+			wantError(t, err, "identifies the client (user_id)")
+		} else if err != nil {
+			t.Errorf("%s with %q: %v", tt.fields, tt.log, err)
+		}
 	}
 }
 
@@ -230,7 +231,7 @@ func TestLogMustBeARegularFileBelowTheScenario(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = scenario.ParseWith([]byte(replays), logs)
-	wantError(t, err, "larger than 2 GiB")
+	wantError(t, err, "larger than 2048 MiB")
 }
 
 func TestPlanRefusesAChangedLog(t *testing.T) {

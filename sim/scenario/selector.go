@@ -29,6 +29,10 @@ type mention struct {
 // mentionIn returns the selector that is the value of the named field of n.
 func (p *planner) mentionIn(n ast.Node, name string) mention {
 	m := mention{owner: n, field: name, value: field(n, name)}
+	if len(items(m.value)) > 1 && !p.inSwarm {
+		p.reject(m.value, "has several values, want one selector: repeat the item for each place, "+
+			"or cut several places off together with net.partition and its groups")
+	}
 	m.selector = p.text(m.value)
 	if m.selector == "" && p.inSwarm {
 		m.selector = "random(1)"

@@ -1,12 +1,14 @@
 package scenario
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -44,7 +46,21 @@ func ParseYAML(text []byte, maxBytes int) (Field, error) {
 	if len(text) > maxBytes {
 		return Field{}, errorAt(nil, "the file is longer than %d MiB", maxBytes>>20)
 	}
+	if err := checkUTF8(text); err != nil {
+		return Field{}, err
+	}
 	return parseYAML(string(text))
+}
+
+// checkUTF8 returns an error at the first line that is not UTF-8. The YAML library would replace
+// its bytes without a word.
+func checkUTF8(text []byte) *Error {
+	for i, line := range bytes.Split(text, []byte("\n")) {
+		if !utf8.Valid(line) {
+			return &Error{Line: i + 1, Column: 1, Text: "this line is not UTF-8: save the file in that encoding"}
+		}
+	}
+	return nil
 }
 
 func parseYAML(text string) (Field, error) {
@@ -179,8 +195,12 @@ func decodeWith[T any](r *reader, n ast.Node, d Decoder) (spec T) {
 
 // only reports an error for the first field of n whose name is not in names.
 func (r *reader) only(n ast.Node, names ...string) {
+	known := make(map[string]bool, len(names))
+	for _, name := range names {
+		known[name] = true
+	}
 	for _, pair := range r.mapping(n, "fields: "+oneOf(names)) {
-		if name := nameOf(pair); !slices.Contains(names, name) {
+		if name := nameOf(pair); !known[name] {
 			r.fail(pair.Key, "%s takes no %s%s", pathOf(n), name, Suggest(name, names))
 			return
 		}

@@ -115,21 +115,32 @@ const (
 	perSecond = 60 * perMinute
 )
 
-// Magnitudes returns the sizes of values that are all numbers of one kind, such as durations or
-// fractions, in an arbitrary common unit. It returns nil for any other values.
-func Magnitudes(values []string) []float64 {
-	for _, u := range []unit{millionths, nanoseconds, size, rate, frequency} {
-		var all []float64
+// Magnitudes returns the sizes of values that are all numbers of one kind, such as durations, and
+// the name of their unit, which is empty for plain numbers. It returns nil for any other values.
+func Magnitudes(values []string) (sizes []float64, unitName string) {
+	for _, kind := range []struct {
+		unit
+		name  string
+		parts float64 // of unit in one of name
+	}{
+		{scaled("", suffix{factor: million}), "", million},
+		{millionths, "fraction", million},
+		{nanoseconds, "s", float64(time.Second)},
+		{size, "bytes", 1},
+		{rate, "bytes_per_s", 1},
+		{frequency, "per_s", perSecond},
+	} {
+		sizes = nil
 		for _, text := range values {
-			if v, err := u.read(text); err == nil {
-				all = append(all, float64(v))
+			if v, err := kind.read(text); err == nil {
+				sizes = append(sizes, float64(v)/kind.parts)
 			}
 		}
-		if len(all) == len(values) {
-			return all
+		if len(sizes) == len(values) {
+			return sizes, kind.name
 		}
 	}
-	return nil
+	return nil, ""
 }
 
 // A suffix is the name of a unit in a file. A number that has it is multiplied by factor.

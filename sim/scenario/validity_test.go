@@ -68,6 +68,12 @@ func stalenessQuantile(mu, q float64) (s float64) {
 	return s
 }
 
+// missedOwnWrites returns the probability that a client's last write is younger than the delay, and
+// that it has since moved an odd number of times. It writes at the rate mu, and moves at the rate m.
+func missedOwnWrites(mu, m float64) float64 {
+	return (1-math.Exp(-mu*delay))/2 - mu/(mu+2*m)*(1-math.Exp(-(mu+2*m)*delay))/2
+}
+
 func zipfStaleReads(keys int, exponent, writesPerNode float64) (stale float64) {
 	total := 0.0
 	for k := range keys {
@@ -109,6 +115,11 @@ workload: {sessions: 50, arrival: {rate: 400/s}, keys: {count: 10}, mix: {get: 9
 		predict("alarm_time", "0", 0, 0),
 		predict("event.write_accepted, within: 100s", "40/s · 100 s", 4000, 0.05),
 	},
+}, {
+	name: "Keys of their own",
+	scenario: far + `time: {formed: true, run: 200s}
+workload: {sessions: 20, arrival: 200/s, keys: {own: true}, mix: {get: 50%, put: 50%}, roam: exp(200ms)}`,
+	predictions: []prediction{predict("read_your_writes.violated", "M", missedOwnWrites(5, 5), 0.08)},
 }, {
 	name: "Popular keys",
 	scenario: far + `time: {formed: true, run: 60s}
@@ -293,11 +304,11 @@ workload:
 		predict("latency, kind: get, quantile: 50%, workload: two", "r₂", 0.07, 0.0001),
 		predict("latency, kind: get, quantile: 50%, workload: three", "r₃", 0.09, 0.0001),
 		predict("latency, kind: get, quantile: 50%, workload: five", "r₅", 0.15, 0.0001),
-		predict("latency, kind: put, quantile: 50%, workload: two", "r₂ + s", 0.07+syncTime, 0.02),
-		predict("latency, kind: put, quantile: 50%, workload: three", "r₃ + s", 0.09+syncTime, 0.02),
-		predict("latency, kind: put, quantile: 50%, workload: five", "r₅ + s", 0.15+syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: two", "r₂ + 2s", 0.07+2*syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: three", "r₃ + 2s", 0.09+2*syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: five", "r₅ + 2s", 0.15+2*syncTime, 0.02),
 		predict("latency, kind: get, quantile: 50%, workload: abd", "r₃", 0.09, 0.0001),
-		predict("latency, kind: put, quantile: 50%, workload: abd", "2r₃ + s", 0.18+syncTime, 0.02),
+		predict("latency, kind: put, quantile: 50%, workload: abd", "2r₃ + 2s", 0.18+2*syncTime, 0.02),
 	},
 }, {
 	name: "Quorums that need not overlap",

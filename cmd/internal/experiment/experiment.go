@@ -8,6 +8,7 @@ package experiment
 
 import (
 	"fmt"
+	"io"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -75,8 +76,14 @@ func ReadScenario(path string) (*scenario.File, error) {
 // IsPlan reports whether the file at path is a plan, as opposed to a scenario. A pipe can be read
 // only once, so it counts as a scenario.
 func IsPlan(path string) bool {
-	text, err := bounded.ReadRegularText(path, scenario.MaxPlanBytes)
-	return err == nil && planHeader.Match(text)
+	f, err := bounded.OpenRegular(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	// A plan that is too large must get the message about the limit of plans.
+	head, _ := io.ReadAll(io.LimitReader(bounded.TextReader(f), scenario.MaxPlanBytes)) // the reader of the file reports an error
+	return planHeader.Match(head)
 }
 
 // planHeader matches the top-level field that gives the version of a plan's format.

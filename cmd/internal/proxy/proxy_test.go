@@ -450,3 +450,30 @@ func TestRefusalCountsUntilARequestOfItsKindSucceeds(t *testing.T) {
 		t.Errorf("after a valid write, the refused write is %v, want none", r.RefusedWrite)
 	}
 }
+
+func TestWriteWithTheWrongMethodIsRefused(t *testing.T) {
+	const rest = "/client/v4/accounts/a/storage/kv/namespaces/n/"
+	for request, want := range map[string]bool{
+		"POST /k": true, "PATCH /k": true, "POST /": true, "HEAD /k": false, "POST /bulk/get": false,
+		"POST " + rest + "values/k": true, "POST " + rest + "bulk": true, "PUT " + rest + "metadata/k": true,
+		"PUT " + rest + "profile": false,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		r := httptest.NewRequestWithContext(t.Context(), method, path, nil)
+		if !strings.HasPrefix(path, rest) {
+			r.Header.Set("X-KV-Namespace", "n")
+		}
+		if got := parseRequest(r).Kind.IsWrite(); got != want {
+			t.Errorf("%s counts as a write: %t, want %t", request, got, want)
+		}
+	}
+
+	f := start(t, 0)
+	f.must("POST", "/k", "1")
+	h := &consistency.History{}
+	h.Node("a", "r")
+	h.Node("b", "r")
+	if refusal := f.Recording(h).RefusedWrite; refusal == nil || refusal.Status != http.StatusMethodNotAllowed {
+		t.Errorf("the refused write is %v, want the status 405", refusal)
+	}
+}

@@ -49,6 +49,7 @@ var metricLines = []string{
 	"{measure: stale_reads, by: region, every: 2s}",
 	"{measure: staleness, quantile: max}",
 	"{measure: conflicts}",
+	"{measure: no_lww_inversion.violated}",
 	"{measure: converged}",
 	"{measure: bytes_per_write}",
 }

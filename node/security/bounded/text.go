@@ -12,9 +12,7 @@ import (
 // mark, decodes UTF-16 if there is such a mark, and replaces CRLF by LF. Other content is returned
 // as it is.
 func Text(content []byte) []byte {
-	if len(content) > 0 && content[0] >= 0xef { // every mark begins with such a byte
-		content, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), content) // it replaces invalid input instead of failing
-	}
+	content, _, _ = transform.Bytes(decoder(), content) // it replaces invalid input instead of failing
 	if bytes.Contains(content, []byte("\r\n")) {
 		content = bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n"))
 	}
@@ -23,9 +21,9 @@ func Text(content []byte) []byte {
 
 // TextReader is like Text for a stream, but keeps CRLF. It suits JSON, in which that is white
 // space.
-func TextReader(r io.Reader) io.Reader {
-	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
-}
+func TextReader(r io.Reader) io.Reader { return transform.NewReader(r, decoder()) }
+
+func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
 
 // ReadText is like ReadFile, but passes the content through Text. Use it for every file that a
 // person may have edited.

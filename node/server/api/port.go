@@ -60,7 +60,7 @@ func Identify(b Backend, h http.Handler) http.Handler {
 // RequestLabels describe a completed client request. Each field has only a few possible values, so
 // that it can be used as a metric label.
 type RequestLabels struct {
-	API    string // binding, rest or other
+	API    string // binding, rest, probe or other
 	Method string // GET, PUT, POST, DELETE or other
 	Status int
 }
@@ -73,6 +73,8 @@ func Measure(port http.Handler, done func(r *http.Request, labels RequestLabels,
 		port.ServeHTTP(response, r)
 		labels := RequestLabels{API: "other", Method: "other", Status: response.status}
 		switch {
+		case IsWriteProbe(r):
+			labels.API = "probe"
 		case forBinding(r):
 			labels.API = "binding"
 		case forREST(r):

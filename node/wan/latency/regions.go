@@ -66,7 +66,7 @@ const maxRegionName = 32
 // The rule is strict because such a file may come from a stranger, and the name becomes part of
 // paths, command lines, CSV files and environment variables.
 func CheckRegionName(name string) error {
-	valid := closestRegionName(name)
+	valid := ClosestRegionName(name)
 	if name == valid && name != "" {
 		return nil
 	}
@@ -77,9 +77,9 @@ func CheckRegionName(name string) error {
 		name, maxRegionName, valid)
 }
 
-// closestRegionName returns a valid name that resembles name, such as paris-fr for "Paris, FR", or
+// ClosestRegionName returns a valid name that resembles name, such as paris-fr for "Paris, FR", or
 // "" if name has no letter. A valid name is returned unchanged.
-func closestRegionName(name string) string {
+func ClosestRegionName(name string) string {
 	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' }
 	words := strings.FieldsFunc(strings.ToLower(name), isSeparator)
 	name = strings.TrimLeft(strings.Join(words, "-"), "0123456789-")

@@ -83,9 +83,7 @@ func (r *recorder) describeQuorum(op *Operation, result *actionResult) (phrase s
 // A person who waits for a write to spread has a get pending at every node. Those gets would look
 // like a second copy of the write, so only the confirmations that count are drawn.
 func (r *recorder) drawQuorum(op *Operation, result *actionResult) {
-	q := r.cfg.ActionQuorum(int(result.records[0].Ordinal))
 	last := result.rounds[len(result.rounds)-1]
-	onlyFindsNode := op.Do.IsWrite() && !q.ReadFirst // the purpose of the query
 	for _, m := range result.quorumMessages {
 		round := result.rounds[slices.IndexFunc(result.rounds, func(round sim.Round) bool { return round.Phase == m.Phase })]
 		counts := slices.ContainsFunc(round.Counted, func(c sim.Response) bool { return int(c.Node) == m.node() })
@@ -95,8 +93,8 @@ func (r *recorder) drawQuorum(op *Operation, result *actionResult) {
 		var isDrawn bool
 		var set string
 		switch {
-		case m.Phase == sim.Query && onlyFindsNode:
-			isDrawn = last.Phase == sim.Query || op.Node != op.From
+		case m.Phase == sim.Probe:
+			isDrawn = last.Phase == sim.Probe || !probesOwnNode(op, round)
 		case m.Phase == sim.Query:
 			isDrawn = true
 			set = "R"
@@ -119,16 +117,23 @@ func (r *recorder) drawQuorum(op *Operation, result *actionResult) {
 	sort.SliceStable(op.Quorum.Votes, func(i, j int) bool { return op.Quorum.Votes[i].Arrives < op.Quorum.Votes[j].Arrives })
 }
 
+// probesOwnNode reports whether the probe of op has chosen the node next to its person.
+func probesOwnNode(op *Operation, probe sim.Round) bool { return int(probe.Counted[0].Node) == op.From }
+
 // label returns the journey of m, together with what it carries.
 func (r *recorder) label(m quorumMessage) Journey {
 	j := m.Journey
 	switch {
 	case !m.IsResponse && m.Phase == sim.Store:
 		j.Text = "write"
+	case !m.IsResponse && m.Phase == sim.Probe:
+		j.Text = "ready?"
 	case !m.IsResponse:
 		j.Text = "read"
 	case m.Response.Outcome != consistency.OK:
 		j.Text = "error"
+	case m.Phase == sim.Probe:
+		j.Text = "ready"
 	case m.Phase != sim.Query:
 		j.Text = "got it"
 	case m.Response.Live():
@@ -167,10 +172,10 @@ func (r *recorder) describeRound(op *Operation, record consistency.Op, round sim
 		return r.whyNoQuorum(who, round, names, record.Refusal)
 	case round.Phase == sim.Confirm:
 		return fmt.Sprintf("%s waits until W = %d nodes have %s: %s.", who, q.Write, r.quoteVersion(record.Version), join(names))
-	case op.Do.IsWrite() && !q.ReadFirst && op.Node == op.From:
+	case round.Phase == sim.Probe && probesOwnNode(op, round):
 		return ""
-	case op.Do.IsWrite() && !q.ReadFirst:
-		return fmt.Sprintf("%s does not respond, so %s turns to %s.", r.name(op.From), who, names[0])
+	case round.Phase == sim.Probe:
+		return fmt.Sprintf("%s is not ready for a write, so %s turns to %s.", r.name(op.From), who, names[0])
 	case op.Do.IsWrite():
 		return fmt.Sprintf("%s first reads from R = %d, so that the write gets a later timestamp: %s.", who, q.Read, join(values))
 	}

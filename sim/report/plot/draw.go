@@ -244,7 +244,7 @@ type xAxis struct {
 func (f *figure) xAxis(plainUnit string) xAxis {
 	x := xAxis{label: strings.ReplaceAll(f.x, "_", " "), values: values(f.points, f.x)}
 	x.ticks = x.values
-	x.positions = scenario.Magnitudes(x.values)
+	x.positions, _ = scenario.Magnitudes(x.values)
 	if x.positions == nil {
 		x.named = true
 		if len(x.values) > scenario.MaxListedParts {

@@ -19,6 +19,7 @@ time: {formed: true, warmup: 2s, run: 2s}
 topology: {generate: {regions: 3, nodes: 3}}
 vary: {strategy: [relay, broadcast]}
 store: {strategy: "${strategy}"}
+workload: {keys: 2}
 assert: [{measure: wan_bytes_per_write}]
 `))
 	if err != nil {

@@ -176,7 +176,10 @@ func layOut(s *report.Summary, metrics []report.Metric, curve bool) (figures []*
 		x = metrics[0].Part[0].Name
 		rest = slices.DeleteFunc(dimensions, func(d string) bool { return d == x })
 	default:
-		isNumeric := func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }
+		isNumeric := func(d string) bool {
+			sizes, _ := scenario.Magnitudes(values(points, d))
+			return sizes != nil
+		}
 		i := max(slices.IndexFunc(dimensions, isNumeric), 0)
 		x = dimensions[i]
 		rest = slices.Concat(dimensions[:i], dimensions[i+1:])

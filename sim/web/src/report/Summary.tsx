@@ -64,10 +64,12 @@ const showsMetricsAsRows = ({ variants }: Summary, metrics: Metric[]) =>
 function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }) {
   const titles = metrics.map(titleOf);
   const names = summary.variants.map((v) => settingsName(v.settings));
+  if (metrics.some((m) => m.difference)) names.push("Difference");
   const byMetric = showsMetricsAsRows(summary, metrics);
   const [rows, columns] = byMetric ? [titles, names] : [names, titles];
-  const text = (row: number, column: number) =>
-    (byMetric ? metrics[row].estimates[column] : metrics[column].estimates[row])?.text ?? "not measured";
+  const value = ({ estimates, difference }: Metric, i: number) =>
+    i < estimates.length ? (estimates[i]?.text ?? "not measured") : (difference?.text ?? "unknown");
+  const text = (row: number, column: number) => (byMetric ? value(metrics[row], column) : value(metrics[column], row));
   return (
     <Scroll>
       <table class="estimates">

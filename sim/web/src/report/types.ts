@@ -42,6 +42,8 @@ export interface Metric {
   period?: { from: number; to: number };
   unit: Measurement["unit"];
   estimates: ({ mean: number; interval?: { low: number; high: number }; seeds: number; text: string } | null)[];
+  /** The second of two variants minus the first. */
+  difference?: { text: string };
 }
 
 export interface Check {

@@ -1,0 +1,152 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"gonum.org/v1/gonum/mathext"
+
+	"hearsay/sim/scenario"
+)
+
+// This file estimates each metric from its values under several seeds.
+
+// metricTallies accumulates metrics in the order of their first appearance.
+type metricTallies struct {
+	all   []*metricTally
+	byKey map[metricKey]*metricTally
+}
+
+// A metricKey is equal for equal measurements.
+type metricKey struct {
+	title  string
+	period scenario.Period
+}
+
+func (m *Metric) key() metricKey { return metricKey{title: m.Title(), period: m.Period} }
+
+type metricTally struct {
+	Metric
+	samples map[int]sample          // by variant
+	limits  map[int]scenario.Limits // by variant
+	pairs   pairs
+	lastRun *Run // several assertions may measure the same metric, but a run counts once
+}
+
+func (t *metricTallies) add(label string, m scenario.Measurement, variant int, run *Run) {
+	metric := Metric{Label: label, Part: m.Part, Period: m.Period, Unit: m.Unit}
+	one := t.byKey[metric.key()]
+	if one == nil {
+		if t.byKey == nil {
+			t.byKey = map[metricKey]*metricTally{}
+		}
+		one = &metricTally{Metric: metric, samples: map[int]sample{}, limits: map[int]scenario.Limits{}}
+		t.all = append(t.all, one)
+		t.byKey[metric.key()] = one
+	}
+	known := one.limits[variant]
+	one.limits[variant] = scenario.Limits{Least: cmp.Or(known.Least, m.Least), Most: cmp.Or(known.Most, m.Most)}
+	if m.Of > 0 && one.lastRun != run {
+		one.samples[variant] = one.samples[variant].with(m)
+		one.pairs.add(m, variant, run.Seed)
+		one.lastRun = run
+	}
+}
+
+func (t *metricTallies) estimates(variants []Variant) []Metric {
+	all := []Metric{}
+	for _, one := range t.all {
+		m := one.Metric
+		for i, v := range variants {
+			e := one.samples[i].estimate(m.Unit)
+			if e != nil {
+				e.Limits = one.limits[i]
+				if e.Seeds < v.Runs {
+					e.Text += fmt.Sprintf(" (%d of %d seeds)", e.Seeds, v.Runs)
+				}
+			}
+			m.Estimates = append(m.Estimates, e)
+		}
+		if len(variants) == 2 {
+			m.Difference = one.pairs.difference(m.Unit, max(variants[0].Runs, variants[1].Runs))
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// A sample is a statistical sample with one value for each seed. It has the mean of n values and
+// the sum of their squared deviations, by Welford's method.
+type sample struct {
+	n             int
+	mean, squares float64
+
+	of, missing uint64 // summed over the measurements
+	fate        string // see scenario.Measurement.Fate
+	censored    bool
+	leastExact  *float64 // the lowest value that is not censored, or nil
+}
+
+func (s sample) with(m scenario.Measurement) sample {
+	s.n++
+	deviation := m.Value - s.mean
+	s.mean += deviation / float64(s.n)
+	s.squares += float64(deviation * (m.Value - s.mean))
+	s.of += m.Of
+	s.missing += m.Missing
+	s.fate = cmp.Or(s.fate, m.Fate)
+	s.censored = s.censored || m.Censored
+	if !m.Censored && (s.leastExact == nil || m.Value < *s.leastExact) {
+		s.leastExact = new(m.Value)
+	}
+	return s
+}
+
+// FormatMeasurement returns the value of m as a summary shows it, or the reason why it has none.
+// The tables of docs/validity.md are made with it.
+func FormatMeasurement(m scenario.Measurement) string {
+	if m.Of == 0 {
+		return "not measured: " + m.NotMeasured
+	}
+	return sample{}.with(m).estimate(m.Unit).Text
+}
+
+// margin returns half the width of the 95 % confidence interval of the mean, by Student's t
+// distribution. s must have at least two values.
+func (s sample) margin() float64 {
+	// |T| exceeds t with probability I_x(ν/2, 1/2), where x = ν/(ν+t²).
+	const alpha = 0.05
+	freedom := float64(s.n - 1)
+	x := mathext.InvRegIncBeta(freedom/2, 0.5, alpha)
+	t := math.Sqrt(freedom * (1 - x) / x)
+	return t * math.Sqrt(s.squares/freedom/float64(s.n))
+}
+
+func (s sample) estimate(unit string) *Estimate {
+	if s.n == 0 {
+		return nil
+	}
+	e := &Estimate{Mean: s.mean, Seeds: s.n, Samples: s.of, Missing: s.missing, Censored: s.censored}
+	var margin *float64
+	if s.n > 1 && !s.censored {
+		margin = new(s.margin())
+		e.Interval = newInterval(s.mean, *margin, unit)
+	}
+	e.Text = formatEstimate(e.Mean, margin, unit)
+	var remarks []string
+	if s.censored {
+		e.Text = "> " + e.Text
+	}
+	if s.censored && s.leastExact != nil { // no interval shows that the seeds disagree
+		remarks = append(remarks, "lowest seed: "+formatEstimate(*s.leastExact, nil, unit))
+	}
+	if s.missing > 0 {
+		remarks = append(remarks, fmt.Sprintf("%d of %d %s", s.missing, s.of, s.fate))
+	}
+	if remarks != nil {
+		e.Text += " (" + strings.Join(remarks, "; ") + ")"
+	}
+	return e
+}
