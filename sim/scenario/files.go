@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 )
 
@@ -34,16 +33,13 @@ type parsedFile struct {
 	content any
 }
 
-// hasFiles is false in the browser, whose download is smaller without the readers of files.
-const hasFiles = runtime.GOOS != "wasip1"
-
 // readFile returns the content of the file that n names. It returns nil if n is missing, or after
 // an error. The errors of parse must begin with the number of a line.
 func readFile[T any](r *reader, n text, maxBytes int64, parse func(io.Reader) (*T, error)) *T {
 	switch {
 	case n == nil || r.err != nil:
 		return nil
-	case !hasFiles || r.logs.IsZero():
+	case r.logs.IsZero():
 		r.reject(n, "names a file, which only a scenario file can do")
 		return nil
 	case strings.Contains(r.substitute(n, source(n)), "swarm("): // Parse must get to see every file

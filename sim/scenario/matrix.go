@@ -55,7 +55,7 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 // region by its id or by its name.
 func (r *reader) matrixFile(n text, regions []region) map[[2]string]percentiles {
 	file := readFile(r, n, wan.MaxFileBytes, wan.Parse)
-	if !hasFiles || file == nil {
+	if file == nil {
 		return nil
 	}
 	path := r.text(n)

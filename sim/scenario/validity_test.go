@@ -127,7 +127,7 @@ workload: {sessions: 50, arrival: {rate: 200/s}, keys: {count: 1000, popularity:
 	predictions: []prediction{predict("stale_reads", "Σ p · S(0), with μ = p · 50/s", zipfStaleReads(1000, 0.99, 50), 0.1)},
 }, {
 	name: "A cache",
-	scenario: far + `time: {formed: true, run: 40m, settle: 70s}
+	scenario: far + `time: {formed: true, run: 160m, settle: 70s}
 store: {profile: workers-kv}
 workload:
   - {weights: {a: 1}, arrival: {rate: 0.4/s}, keys: {count: 40}, mix: {put: 100%}}

@@ -52,7 +52,6 @@ var allowedVars = map[string]string{
 	"sim/report.formulaStart":      "a regular expression likewise",
 	"sim/report.lineBreak":         "a regular expression likewise",
 	"sim/report.markup":            "a regular expression likewise",
-	"sim.timeInRefusal":            "a regular expression likewise",
 	"sim.cloudJitter":              "a quantile table, passed whole to methods that only look it up",
 	"sim.noisyDisk":                "a quantile table likewise",
 	"sim/engine.valueSizes":        "a quantile table likewise",
