@@ -61,7 +61,7 @@ type parser struct {
 func isList(header []string) bool { return table.Has(header, "from", "to", "rtt_ms") }
 
 // isHeader tells the header of a square table from a title by the row below it, which has a label
-// and then only round trips.
+// and then mostly round trips.
 func (p *parser) isHeader(line, next []string) bool {
 	if isList(line) {
 		return true
@@ -70,7 +70,9 @@ func (p *parser) isHeader(line, next []string) bool {
 	if p.corner < 0 || len(line) < p.corner+3 || len(next) < p.corner+2 {
 		return false
 	}
-	return isLabel(line[p.corner+1]) && isLabel(line[p.corner+2]) && !slices.ContainsFunc(next[p.corner+1:], isLabel)
+	cells := next[p.corner+1:]
+	roundTrips := slices.DeleteFunc(slices.Clone(cells), isLabel)
+	return isLabel(line[p.corner+1]) && isLabel(line[p.corner+2]) && 2*len(roundTrips) > len(cells)
 }
 
 func isLabel(cell string) bool {
@@ -174,16 +176,18 @@ func (p *parser) region(label string) (string, error) {
 }
 
 var (
-	// finalCode matches the end of a label such as "EU (London) eu-west-2".
-	finalCode = regexp.MustCompile(`[\s()]([a-z]+(?:-[a-z0-9]+)+)\)?$`)
+	// finalCode matches the end of a label such as "EU (London) eu-west-2". A code has a hyphen,
+	// and is in lower case or ends with a digit, unlike the end of "Saint Jean-Baptiste".
+	finalCode = regexp.MustCompile(`[\s()]([a-z]+(?:-[a-z0-9]+)+|[A-Za-z]+(?:-[A-Za-z]*\d*)+\d)\)?$`)
 	accents   = regexp.MustCompile(`[\x{300}-\x{36f}]`)
 )
 
 // regionName returns the code at the end of a label, or else the closest valid name, such as
 // sao-paulo for "São Paulo".
 func regionName(label string) string {
+	label = accents.ReplaceAllString(norm.NFKD.String(label), "")
 	if code := finalCode.FindStringSubmatch(label); code != nil {
 		label = code[1]
 	}
-	return latency.ClosestRegionName(accents.ReplaceAllString(norm.NFD.String(label), ""))
+	return latency.ClosestRegionName(label)
 }

@@ -89,6 +89,7 @@ func TestLoadNamesTheMistake(t *testing.T) {
 		"from,to,rtt_ms,RTT ms\na,b,10,0\n":    ":1: the header has the column rtt_ms twice",
 		",a,b,c\na,,1,\nb,1,,2\nc,,2,\n":       "has no round trip between a and c",
 		",a,b\na,,1\nb,slow,\n":                `:3: the round trip from b to a is "slow"`,
+		",a,b,c\na,0,#REF!,1\n":                `:2: the round trip from a to b is "#REF!"`,
 		star(wan.MaxRegions):                   "has no round trip between r0 and r1",
 		star(wan.MaxRegions + 1):               ":401: the file has more than 400 regions",
 	} {
@@ -110,9 +111,17 @@ func TestRegionsThatAreLeftOutMayLackRoundTrips(t *testing.T) {
 
 // A name becomes part of paths and command lines.
 func TestLabelsBecomeValidNames(t *testing.T) {
-	m, err := wan.Load(saved(t, listHeader+"../thesis,$(rm x),10\n"))
-	if err != nil || !slices.Equal(m.Regions(), []string{"thesis", "rm-x"}) {
-		t.Errorf("Load has the regions %q and the error %v", m.Regions(), err)
+	for label, want := range map[string]string{
+		"../thesis":                  "thesis",
+		"$(rm x)":                    "rm-x",
+		"EU (LONDON) EU-WEST-2":      "eu-west-2",
+		"EU (London)\u00a0eu-west-2": "eu-west-2",
+		"Iowa (us-central1)":         "us-central1",
+		"Saint Jean-Baptiste":        "saint-jean-baptiste",
+	} {
+		if m, err := wan.Load(saved(t, listHeader+label+",b,10\n")); err != nil || m.Regions()[0] != want {
+			t.Errorf("%q gives the regions %q and the error %v, want %s", label, m.Regions(), err, want)
+		}
 	}
 }
 
