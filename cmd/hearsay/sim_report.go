@@ -59,6 +59,9 @@ func (f *runFlags) addVariant(setting string) error {
 	if f.variant == nil {
 		f.variant = map[string]string{}
 	}
+	if earlier, given := f.variant[name]; given && earlier != value {
+		return fmt.Errorf("%s already has the value %q; to run several of its values, list only those under vary", name, earlier)
+	}
 	f.variant[name] = value
 	return nil
 }

@@ -101,14 +101,20 @@ func (m Matrix) Among(regions []string) (Matrix, error) {
 	return part, nil
 }
 
-// Find returns the region of m that a label stands for. Case, spaces and hyphens do not count.
-func (m Matrix) Find(label string) (region string, ok bool) {
+// Index returns the position of the region that a label stands for, or -1. Case, spaces and
+// hyphens do not count.
+func Index(regions []string, label string) int {
 	name := regionName(label)
-	i := slices.Index(m.regions, name)
-	if i < 0 {
-		plain := strings.ReplaceAll(name, "-", "")
-		i = slices.IndexFunc(m.regions, func(region string) bool { return strings.ReplaceAll(region, "-", "") == plain })
+	if i := slices.Index(regions, name); i >= 0 {
+		return i
 	}
+	plain := strings.ReplaceAll(name, "-", "")
+	return slices.IndexFunc(regions, func(region string) bool { return strings.ReplaceAll(region, "-", "") == plain })
+}
+
+// Find returns the region of m that a label stands for; see Index.
+func (m Matrix) Find(label string) (region string, ok bool) {
+	i := Index(m.regions, label)
 	if i < 0 {
 		return "", false
 	}

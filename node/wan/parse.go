@@ -67,10 +67,13 @@ func (p *parser) isHeader(line, next []string) bool {
 		return true
 	}
 	p.corner = slices.IndexFunc(next, isLabel)
-	if p.corner < 0 || len(line) < p.corner+3 || len(next) < p.corner+2 {
+	if p.corner < 0 || len(line) < p.corner+3 {
 		return false
 	}
 	cells := next[p.corner+1:]
+	if len(cells) == 0 { // the tip of a triangle
+		return next[p.corner] == line[p.corner+1]
+	}
 	roundTrips := slices.DeleteFunc(slices.Clone(cells), isLabel)
 	return isLabel(line[p.corner+1]) && isLabel(line[p.corner+2]) && 2*len(roundTrips) > len(cells)
 }
@@ -91,11 +94,12 @@ func (p *parser) readLabels() error {
 	return nil
 }
 
-// readSquareRow ignores a row without round trips, such as a footnote.
+// readSquareRow ignores a row without round trips, such as a footnote. Providers also publish 0
+// for a pair that they have not measured.
 func (p *parser) readSquareRow() error {
 	for i := p.corner + 1; i < len(p.table.Header); i++ {
 		rtt := p.table.Cell(i)
-		if table.IsMissing(rtt) {
+		if ms, err := p.table.Number(withoutUnit(rtt)); table.IsMissing(rtt) || (err == nil && ms == 0) {
 			continue
 		}
 		if err := p.add(p.table.Cell(p.corner), p.table.Header[i], rtt, ""); err != nil {

@@ -50,7 +50,7 @@ func TestLoadReadsEveryLayout(t *testing.T) {
 }
 
 func TestOneDirectionServesBoth(t *testing.T) {
-	for _, file := range []string{listHeader + "a,b,10\n", ",a,b\na,,\nb,10,\n"} {
+	for _, file := range []string{listHeader + "a,b,10\n", ",a,b\na,,\nb,10,\n", ",a,b\na\nb,10\n", ",a,b\na,0,0\nb,10,0\n"} {
 		m, err := wan.Load(saved(t, file))
 		if err != nil {
 			t.Fatal(err)

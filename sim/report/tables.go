@@ -57,17 +57,13 @@ func formatCell(v float64) string { return strconv.FormatFloat(v, 'g', 9, 64) }
 // period, the columns from and to follow. The last columns have the parameters as numbers.
 func (s *Summary) Table(metrics []Metric) *Table {
 	numeric := numericParameters(s.Variants)
-	t := &Table{
-		Name: "summary",
-		Rows: [][]string{
-			append(s.parameters(), "metric", "part", "unit", "seeds", "mean", "low", "high", "samples", "missing", "censored"),
-		},
-	}
+	columns := []string{"metric", "part", "unit", "seeds", "mean", "low", "high", "samples", "missing", "censored"}
 	overTime := slices.ContainsFunc(metrics, func(m Metric) bool { return !m.Period.IsZero() })
 	if overTime {
-		t.Rows[0] = append(t.Rows[0], "from", "to")
+		columns = append(columns, "from", "to")
 	}
-	t.Rows[0] = append(t.Rows[0], numeric.names()...)
+	columns = append(namesBeside(columns, s.parameters()), columns...)
+	t := &Table{Name: "summary", Rows: [][]string{append(columns, namesBeside(columns, numeric.names())...)}}
 	for _, m := range metrics {
 		for i, e := range m.Estimates {
 			if e == nil {
@@ -145,15 +141,22 @@ func (columns parameterColumns) cells(v scenario.Variant) (all []string) {
 	return all
 }
 
+// namesBeside returns the names of columns for parameters. They differ from the other columns and
+// from each other, because a program that finds columns by name would get the wrong one.
+func namesBeside(others, parameters []string) (names []string) {
+	for _, name := range parameters {
+		for slices.Contains(others, name) || slices.Contains(names, name) {
+			name = "vary_" + name
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
 func (r *Report) newTable(name string, columns ...string) *Table {
 	parameters := slices.Concat(textParameters(r.tally.variants), numericParameters(r.tally.variants))
 	header := slices.Concat([]string{"seed", "variant"}, columns)
-	for _, parameter := range parameters.names() {
-		if slices.Contains(header, parameter) { // a program that finds columns by name would get the wrong one
-			parameter = "vary_" + parameter
-		}
-		header = append(header, parameter)
-	}
+	header = append(header, namesBeside(header, parameters.names())...)
 	return &Table{Name: name, Rows: [][]string{header}, parameters: parameters}
 }
 

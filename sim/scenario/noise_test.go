@@ -71,7 +71,7 @@ func TestClockError(t *testing.T) {
 	const cluster = "scenario: v1\nname: clocks\ntime: {run: 2s}\ntopology: {regions: [{id: fra, nodes: 6}, {id: nyc, nodes: 6}]}\n"
 	for text, limit := range map[string]time.Duration{
 		"store: {max_skew: 2s}":                                0,
-		"noise: true\nmachines: {clock_error: 0s}":             0,
+		"noise: TRUE\nmachines: {clock_error: 0s}":             0,
 		"store: {max_skew: 2s}\nmachines: {clock_error: 10ms}": 10 * time.Millisecond,
 		"machines: {clock_error: 125ms}":                       125 * time.Millisecond,
 	} {

@@ -275,7 +275,7 @@ func (r *Run) queueNotes() []string {
 	}
 	note := "requests waited for their own client, which sends one request at a time; that affects latencies, failures " +
 		"and lost updates: raise sessions, unless you study bookmarks or what a single client sees"
-	if r.Case.Replays() {
+	if r.Case.Replays() && !r.Case.isAboutSessions() {
 		note += "; in a log, also leave the column client empty"
 	}
 	return []string{note}

@@ -192,6 +192,24 @@ func TestLogMustNotHideItsClients(t *testing.T) {
 	}
 }
 
+func TestLogWithoutClientsGetsANoteIfSessionsMatter(t *testing.T) {
+	const asks = "workload: {replay: log.csv}\nassert: [{measure: read_your_writes.violated}]"
+	for client, want := range map[string]int{"": 1, "ann": 0} {
+		f := sim.Must(scenario.ParseWith([]byte(far+asks), writeLog(t, "time,region,op,key,client\n0,a,get,k,"+client+"\n")))
+		if len(f.Notes) != want {
+			t.Errorf("with the client %q, the notes are %v, want %d", client, f.Notes, want)
+		}
+	}
+}
+
+func TestLogLabelsRegionsAsATableOfLatenciesDoes(t *testing.T) {
+	const text = "scenario: v1\nname: x\ntopology: {regions: [tokyo, us-east]}\nworkload: {replay: log.csv}\n"
+	c := replayCase(t, text, "time,region,op,key\n0,US East,get,k\n")
+	if row := c.Config.Workloads[0].Replay[0][0]; row.Region != 1 {
+		t.Errorf("the request is in region %d, want 1", row.Region)
+	}
+}
+
 func TestLargestLog(t *testing.T) {
 	testenv.LongOnly(t, "parses four million rows")
 	largestRow := "0,a,put," + strings.Repeat("k", 512) + ",26214400," + strings.Repeat("x", 15<<10) + "\n"

@@ -100,6 +100,10 @@ func Parse(from io.Reader) (*Log, error) {
 	if log.Rows == nil {
 		return nil, rows.Errorf("the log has no requests, want a row for each below the header")
 	}
+	if p.countsDays() {
+		return nil, rows.Errorf("the times look like a spreadsheet's count of days: format that column as a date with its time, " +
+			"or subtract the first time if they are seconds")
+	}
 
 	for i, name := range rows.Header {
 		if p.columns[clientColumn] < 0 && name != "" && !slices.Contains(p.columns, i) {
@@ -109,6 +113,12 @@ func Parse(from io.Reader) (*Log, error) {
 	log.NamedClients = len(p.clients)
 	log.Spread = p.start%time.Second == 0 && spreadWholeSeconds(log.Rows)
 	return &log, nil
+}
+
+// countsDays reports whether the times seem to be days since 1900, for a date from 2009 to 2064.
+// Taken as seconds, they would squeeze the whole log into one second.
+func (p *parser) countsDays() bool {
+	return p.start >= 40_000*time.Second && p.start <= 60_000*time.Second && p.log.Length() > 0 && p.log.Length() < time.Second
 }
 
 func (p *parser) cell(column int) string { return p.rows.Cell(p.columns[column]) }

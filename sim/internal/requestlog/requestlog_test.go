@@ -92,6 +92,7 @@ func TestBadLogIsRefusedWithItsLine(t *testing.T) {
 		`2: no line is a header with the columns time, region, op and key; this one is "time,region,key"`: "Monday\ntime,region,key\n",
 		`this one is "10.0.0.1 - - \"GET /\" 200"`:                                                        `10.0.0.1 - - "GET /" 200`,
 		"1: the header has the column key twice":                                                          "time,region,op,key,Key\n",
+		"3: the times look like a spreadsheet's count of days":                                            header + "46053.30000023148,a,get,k,\n46053.30000046296,a,get,k,\n",
 		"1: the log has no requests":                                                                      header,
 		"2: a put needs the bytes of its value":                                                           "time,region,op,key,bytes\n0,a,put,k,1\n",
 		`4: op is "set"`:                                                                                  first + "\n6,a,set,k,1\n",
