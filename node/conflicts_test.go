@@ -147,6 +147,20 @@ func TestConflictKeepsBothValues(t *testing.T) {
 	}
 }
 
+func TestConflictShowsWhereValuesDiffer(t *testing.T) {
+	for shared, want := range map[int]int{0: 64, 300: 364, 5000: 1024} {
+		nodes := newTestNodes(t, "a", "b")
+		start, end := strings.Repeat("x", shared), strings.Repeat("y", 100)
+		nodes["a"].put(t, at(10), start+"a"+end)
+		nodes["b"].put(t, at(11), start+"b"+end)
+		nodes["a"].receive(t, at(12), start+"b"+end)
+		got := nodes["a"].listed[0]
+		if len(got.LoserExcerpt.Prefix) != want || len(got.WinnerExcerpt.Prefix) != want {
+			t.Errorf("after %d equal bytes, the excerpts are %+v and %+v, want %d bytes", shared, got.LoserExcerpt, got.WinnerExcerpt, want)
+		}
+	}
+}
+
 func TestDeletesConflictLikePuts(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b")
 	nodes["a"].delete(t, at(10), "deletion")

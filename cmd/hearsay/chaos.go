@@ -401,8 +401,9 @@ func checkPlaces(cmd *cobra.Command, ports *address, names []string) error {
 		nodes = slices.Compact(slices.Sorted(slices.Values(list.Nodes)))
 		regions = slices.Compact(slices.Sorted(slices.Values(list.Regions)))
 	}
+	known := slices.Concat(nodes, regions, list.Nodes) // a drained node runs, but is no member
 	for _, name := range names {
-		if !slices.Contains(nodes, name) && !slices.Contains(regions, name) {
+		if !slices.Contains(known, name) {
 			return usageError("there is no region or node %q; there are %s", name, strings.Join(slices.Concat(regions, nodes), ", "))
 		}
 	}

@@ -33,8 +33,8 @@ It supplies the settings that the scenario leaves out, such as the propagation b
 have those that the scenario states. It keeps its own network delays. If somebody heals or adds
 a fault, restarts a node or changes the run's namespace, the run is reported as not checked.
 
-Each run creates the namespace experiment-NAME-NUMBER, and deletes it if the run passes. If a run
-with --target local fails, the data and logs of its nodes are kept.
+Each run creates the namespace experiment-NAME-NUMBER, and deletes it if the run passes or is
+interrupted. If a run with --target local fails, the data and logs of its nodes are kept.
 
 Nodes normally emulate all faults. With --real-faults on the Compose cluster, partitions, packet loss
 and resets become nftables rules in the containers, and crashes and pauses become 'docker kill' and

@@ -285,6 +285,19 @@ func TestDevRefusesABoundTooShortForBatches(t *testing.T) {
 	}
 }
 
+func TestDevRefusesMoreNodesThanItHasFilesFor(t *testing.T) {
+	cmd := process(t.Context(), t, "dev", "--regions", "12", "--listen", "127.0.0.1:0")
+	cmd.Path, cmd.Args = "/bin/sh", append([]string{"sh", "-c", `ulimit -n 1024 && exec "$@"`, "sh", cmd.Path}, cmd.Args[1:]...)
+	out, _ := cmd.CombinedOutput()
+	checkContains(t, string(out), "24 nodes need about 1464 open files, but the limit is 1024")
+}
+
+func TestDrainedNodeCanBeRestarted(t *testing.T) {
+	c := startDev(t, 1, 3)
+	must(t, "cluster", "drain", "us-east-3", "--admin", c.URL())
+	must(t, "chaos", "kill", "us-east-3", "--for", "100ms", "--admin", c.URL())
+}
+
 func TestDevShowsWhyItIsNotReady(t *testing.T) {
 	cfg, err := devTestFlags(2, 1, "none", t.TempDir()).config()
 	if err != nil {

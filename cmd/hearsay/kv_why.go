@@ -120,7 +120,7 @@ func (p provenances) String() string {
 }
 
 func describeEntry(held *client.HeldEntry) string {
-	text := excerpt(node.Excerpt{Bytes: held.Bytes, Prefix: held.Begins})
+	text := excerpt(node.Excerpt{Bytes: held.Bytes, Prefix: node.TextPrefix([]byte(held.Begins), node.ShortExcerpt)})
 	switch {
 	case held.State == "deleted":
 		text = "deleted"

@@ -53,7 +53,7 @@ func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, er
 }
 
 func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
-	excerpt := node.ExcerptOf(e)
+	excerpt := node.ExcerptOf(e, node.LongExcerpt)
 	held := &client.HeldEntry{
 		Write:    s.describeWrite(e.Version),
 		State:    "live",

@@ -53,8 +53,8 @@ type Cluster struct {
 	// interrupt, if not nil, is closed when the user interrupts a run.
 	interrupt <-chan struct{}
 
-	scenarioName string   // for the titles of namespaces
-	namespaces   []string // the IDs of the namespaces that the last Run created
+	scenarioName string         // for the titles of namespaces
+	namespaces   []runNamespace // those that the last Run created
 }
 
 // Close stops the nodes that Start started, or removes the real faults from containers.
@@ -225,14 +225,19 @@ func forAll(nodes []Node, f func(i int, n Node) error) error {
 	return errors.Join(errs...)
 }
 
-// createNamespace creates a namespace, waits until all nodes have it, and returns its ID.
-func (c *Cluster) createNamespace(ctx context.Context, title string) (string, error) {
-	ns, err := c.Nodes[0].account().CreateNamespace(ctx, title)
+// createNamespace creates a namespace for the current run, and waits until all nodes have it.
+func (c *Cluster) createNamespace(ctx context.Context, title string) (runNamespace, error) {
+	// An interrupted request could leave a namespace whose ID the run never learns.
+	creating, cancel := context.WithTimeout(context.WithoutCancel(ctx), namespaceTimeout)
+	defer cancel()
+	created, err := c.Nodes[0].account().CreateNamespace(creating, title)
 	if err != nil {
-		return "", fmt.Errorf("create a namespace: %w", err)
+		return runNamespace{}, fmt.Errorf("create a namespace: %w", err)
 	}
-	return ns.ID, c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
-		_, err := n.account().Namespace(ctx, ns.ID)
+	ns := runNamespace{id: created.ID, title: title}
+	c.namespaces = append(c.namespaces, ns)
+	return ns, c.await(ctx, namespaceTimeout, func(ctx context.Context, n Node) error {
+		_, err := n.account().Namespace(ctx, ns.id)
 		return err
 	})
 }
@@ -243,19 +248,26 @@ type runNamespace struct{ id, title string }
 // prepareNamespace creates a namespace for the current run. It sets even the fast profile
 // explicitly, because the namespace would otherwise inherit the cluster's.
 func (c *Cluster) prepareNamespace(ctx context.Context, title string, p profile.Profile) (runNamespace, error) {
-	id, err := c.createNamespace(ctx, title)
+	ns, err := c.createNamespace(ctx, title)
 	if err != nil {
-		return runNamespace{}, err
+		return ns, err
 	}
-	c.namespaces = append(c.namespaces, id)
-	return runNamespace{id: id, title: title}, c.setProfile(ctx, id, p)
+	return ns, c.setProfile(ctx, ns.id, p)
 }
 
-// DeleteNamespaces deletes the namespaces of the last Run.
+// DeleteNamespaces deletes the namespaces of the last Run. After an interrupted run, the first node
+// may still be restarting.
 func (c *Cluster) DeleteNamespaces(ctx context.Context) error {
+	const restartTimeout = 8 * time.Second // Docker kills a console 10 s after it has asked it to stop
+	first := Cluster{Nodes: c.Nodes[:1]}
 	var errs []error
-	for _, id := range c.namespaces {
-		errs = append(errs, c.Nodes[0].account().DeleteNamespace(ctx, id))
+	for _, ns := range c.namespaces {
+		errs = append(errs, first.await(ctx, restartTimeout, func(ctx context.Context, n Node) error {
+			if err := n.account().DeleteNamespace(ctx, ns.id); !errors.Is(err, client.ErrNoNamespace) {
+				return err
+			}
+			return nil
+		}))
 	}
 	return errors.Join(errs...)
 }

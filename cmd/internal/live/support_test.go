@@ -78,3 +78,26 @@ func TestLossAffectsEachLinkBetweenRegionsOnce(t *testing.T) {
 		t.Errorf("the links have %v faults, want %v", got, want)
 	}
 }
+
+func TestRunningClusterRefusesLastingHarm(t *testing.T) {
+	const wipe, step = "{at: %ds, for: 5s, do: proc.wipe, on: %s}", "{at: %ds, for: 5s, do: clock.step, by: %s, on: %s}"
+	for faults, want := range map[string]string{
+		fmt.Sprintf(wipe, 1, "us-east"):                                "",
+		fmt.Sprintf(wipe+", "+wipe, 1, "us-east", 20, "eu-west"):       "losing 2 of its 3 disks",
+		fmt.Sprintf(step, 1, "1h", "all"):                              "all clocks ahead",
+		fmt.Sprintf(step, 1, "1h", "all_but(tokyo)"):                   "",
+		fmt.Sprintf(step, 1, "-1h", "all"):                             "",
+		fmt.Sprintf(step, 1, "1m", "all"):                              "",
+		fmt.Sprintf(step+", "+step, 1, "40s", "all", 2, "40s", "all"):  "all clocks ahead",
+		fmt.Sprintf(step+", "+step, 1, "40s", "all", 20, "40s", "all"): "",
+	} {
+		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntopology: {regions: [us-east, eu-west, tokyo]}\nfaults: [" + faults + "]")))
+		cfg := sim.Must(f.Case(nil, 1)).Config
+		if got := strings.Join(Check(cfg, Setup{Running: true}).Refused, "; "); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s is refused with %q, want %q", faults, got, want)
+		}
+		if refused := Check(cfg, Setup{}).Refused; refused != nil {
+			t.Errorf("nodes of its own refuse %s with %q", faults, refused)
+		}
+	}
+}

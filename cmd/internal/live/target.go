@@ -43,7 +43,7 @@ type Target struct {
 // call it.
 func (t *Target) Players() []Node { return t.players }
 
-// Run runs c on the target. If the run does not pass, its data is kept for inspection. progress
+// Run runs c on the target. If the run fails by itself, its data is kept for inspection. progress
 // must fail once ctx has ended. If that happens after the warmup, Run returns what it has observed
 // so far, as an interrupted run.
 func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
@@ -65,7 +65,8 @@ func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.D
 }
 
 // Open starts the nodes of a scenario, or connects to running ones, whose settings c then inherits.
-// The returned function cleans up, and keeps the data for inspection if the run has not passed.
+// The returned function cleans up. It keeps the data for inspection, unless the run has passed or
+// was interrupted.
 func (t *Target) Open(ctx context.Context, c *scenario.Case) (*Cluster, func(passed bool) error, error) {
 	if t.Name == Local {
 		return t.start(ctx, c)
@@ -75,10 +76,14 @@ func (t *Target) Open(ctx context.Context, c *scenario.Case) (*Cluster, func(pas
 		return nil, nil, err
 	}
 	return cluster, func(passed bool) error {
-		if err := cluster.Close(); err != nil || !passed {
+		if err := cluster.Close(); err != nil || (!passed && ctx.Err() == nil) {
+			for _, ns := range cluster.namespaces {
+				fmt.Fprintf(t.Log, "The keys of this run are in the namespace %s.\n", ns.title)
+			}
 			return err
 		}
-		if err := cluster.DeleteNamespaces(ctx); err != nil { // only warn, because the run's result does not depend on the cleanup
+		// A warning is enough, because the run's result does not depend on the cleanup.
+		if err := cluster.DeleteNamespaces(context.WithoutCancel(ctx)); err != nil {
 			fmt.Fprintf(t.Log, "warning: could not delete the namespace of this run: %v\n", err)
 		}
 		return nil

@@ -171,6 +171,8 @@ func (n network) describe() string {
 		case len(regions) == 0:
 		case kind == CutOff && len(regions) == len(n.regions):
 			clauses = append(clauses, fmt.Sprintf("The cluster is split into %d sides", len(n.parts())))
+		case kind == CutOff && len(regions) > 1 && slices.ContainsFunc(n.parts(), func(part []string) bool { return slices.Equal(part, regions) }):
+			clauses = append(clauses, subjectIs(regions, "regions")+" cut off together")
 		case kind == CutOff:
 			clauses = append(clauses, subjectIs(regions, "regions")+" cut off")
 		default:

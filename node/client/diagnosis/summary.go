@@ -156,6 +156,12 @@ func (s *Summary) trouble(merged Status) (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("%s %s.", subjectIs(names, "nodes"), condition))
 		}
 	}
+	var stale []string
+	for _, n := range merged.Nodes {
+		if n.knowsCluster() && n.Status.Consistency == "stale" {
+			stale = append(stale, n.Name)
+		}
+	}
 	switch {
 	case s.Writes == Late:
 		return append(sentences, "Writes exceed the propagation bound.")
@@ -163,6 +169,8 @@ func (s *Summary) trouble(merged Status) (sentences []string) {
 		return sentences
 	case s.Writes == Delayed:
 		return []string{"Writes may be delayed."}
+	case len(stale) > 0:
+		return []string{subjectIs(stale, "nodes") + " marking reads as stale."}
 	case len(merged.Problems) > 0:
 		return []string{"A node reports a problem."}
 	}

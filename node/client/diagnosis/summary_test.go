@@ -47,6 +47,8 @@ func TestOneSentenceDescribesAPartition(t *testing.T) {
 		{nodes: "a b", cuts: "ab ba", want: "The cluster is split into 2 sides.", cutOff: isolation{"a": CutOff, "b": CutOff}},
 		{nodes: "a b", cuts: "ab", want: "a cannot send; b cannot receive.", cutOff: isolation{"a": CannotSend, "b": CannotReceive}},
 		{nodes: "a b1 b2 c", down: "c", cuts: "ab ba", want: "a is cut off.", cutOff: isolation{"a": CutOff}},
+		{nodes: "a b c1 c2 c3", cuts: "ac ca bc cb", want: "a and b are cut off together.", cutOff: isolation{"a": CutOff, "b": CutOff}},
+		{nodes: "a b c1 c2", cuts: "ab ba ac ca bc cb", want: "a and b are cut off.", cutOff: isolation{"a": CutOff, "b": CutOff}},
 		{nodes: "a b c", down: "c", cuts: "ac ca"},
 	} {
 		statuses := healthy(strings.Fields(tt.nodes)...)
@@ -127,6 +129,7 @@ func TestLineNamesTheTrouble(t *testing.T) {
 		"Writes may be delayed. 3 of 3 nodes ready.":               func(s []client.Status) { s[0].Freshness.RegionStaleness = new(5.1) },
 		"Writes exceed the propagation bound. 3 of 3 nodes ready.": func(s []client.Status) { s[0].Freshness.RegionStaleness = new(60.1) },
 		"A node reports a problem. 3 of 3 nodes ready.":            func(s []client.Status) { s[1].Disk.Damaged = true },
+		"b is marking reads as stale. 3 of 3 nodes ready.":         func(s []client.Status) { s[1].Consistency = "stale" },
 		"b is not ready. 2 of 3 nodes ready.":                      func(s []client.Status) { s[1].NotReady = "the disk is full" },
 		"2 of 2 nodes ready.":                                      func(s []client.Status) { s[0].State = "removed" },
 		"a and b cannot reach c. 3 of 3 nodes ready.":              loseC,
