@@ -14,6 +14,14 @@ func (s *Summary) Markdown() string {
 	if s.Question != "" {
 		fmt.Fprintf(&b, "%s\n\n", s.Question)
 	}
+	for _, v := range s.Variants {
+		if len(s.Variants) > 1 && v.Transcript != nil {
+			fmt.Fprintf(&b, "%s:\n\n", escape(v.Settings.String()))
+		}
+		if v.Transcript != nil {
+			fmt.Fprintf(&b, "    %s\n\n", lineBreak.ReplaceAllString(strings.Join(v.Transcript, "\n"), "\n    "))
+		}
+	}
 	if rows := s.table(); rows != nil {
 		for i, row := range rows {
 			for _, text := range row {
@@ -34,6 +42,9 @@ func (s *Summary) Markdown() string {
 	}
 	for _, c := range s.Checks {
 		fmt.Fprintf(&b, "- %s %s\n", c.Status.sign(), escape(c.line()))
+		if c.Note != "" {
+			fmt.Fprintf(&b, "  - %s\n", escape(c.Note))
+		}
 	}
 	for _, note := range s.Notes {
 		fmt.Fprintf(&b, "- Note: %s\n", escape(note))

@@ -70,7 +70,7 @@ func parseYAML(text string) (Field, error) {
 	}
 	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return Field{}, cmp.Or(blameOddSpace(text), syntaxError(err, text))
+		return Field{}, cmp.Or(blameOddSpace(text), syntaxError(err, text, tokens))
 	}
 	if err := checkFieldNames(tokens); err != nil {
 		return Field{}, err
@@ -102,7 +102,7 @@ var unquotedStar = regexp.MustCompile(`(?m)^[^#"'\n]*\w: +\*`)
 
 // syntaxError converts an error of the YAML parser and adds the likely fix, because the library's
 // messages give no advice.
-func syntaxError(err error, source string) *Error {
+func syntaxError(err error, source string, tokens token.Tokens) *Error {
 	e := malformed(err)
 	if strings.Contains(e.Text, "already defined") {
 		return e
@@ -121,8 +121,48 @@ func syntaxError(err error, source string) *Error {
 		e.Text += "; a text that begins with * needs quotes"
 		return e
 	}
-	e.Text += "; in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
+	if unclosed := blameUnclosed(tokens, e.Line); unclosed != nil {
+		return unclosed
+	}
+	e.Text += "; check this line and the one above: in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
 	return e
+}
+
+// blameUnclosed returns an error at a quote or a bracket that seems to lack its end, up to the line
+// at which the parser has given up. It returns nil if there is none.
+func blameUnclosed(tokens token.Tokens, line int) *Error {
+	ends := map[token.Type]token.Type{token.MappingStartType: token.MappingEndType, token.SequenceStartType: token.SequenceEndType}
+	blame := func(t *token.Token, what string) *Error {
+		if t.Position.Line > line {
+			return nil
+		}
+		return &Error{Line: t.Position.Line, Column: t.Position.Column, Text: "this " + what + " is not closed"}
+	}
+	var open []*token.Token
+	for _, t := range tokens {
+		switch origin := strings.TrimSpace(t.Origin); t.Type {
+		case token.DoubleQuoteType, token.SingleQuoteType, token.InvalidType:
+			isQuoted := strings.HasPrefix(origin, `"`) || strings.HasPrefix(origin, "'")
+			if isQuoted && (t.Type == token.InvalidType && !strings.HasSuffix(origin[1:], origin[:1]) || strings.Contains(origin, "\n")) {
+				return blame(t, "quote")
+			}
+		case token.MappingStartType, token.SequenceStartType:
+			open = append(open, t)
+		case token.MappingEndType, token.SequenceEndType:
+			if len(open) == 0 {
+				return nil
+			}
+			last := open[len(open)-1]
+			if ends[last.Type] != t.Type {
+				return blame(last, last.Value)
+			}
+			open = open[:len(open)-1]
+		}
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	return blame(open[0], open[0].Value)
 }
 
 // numbered lists the YAML sequences whose items have their index in their path, as in faults[0].

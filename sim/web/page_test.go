@@ -156,6 +156,15 @@ func TestLengthMatchesTheBody(t *testing.T) {
 	}
 }
 
+func TestOnlyThePageWithReportsAllowsTheirDownloads(t *testing.T) {
+	for _, host := range []Host{Experiments, Cluster, Node} {
+		policy := get(Handler(host), "/").Header().Get("Content-Security-Policy")
+		if strings.Contains(policy, "frame-src") != (host == Experiments) {
+			t.Errorf("the host %q has the policy %s", host, policy)
+		}
+	}
+}
+
 func TestOnlyThePreviewMayBeFramed(t *testing.T) {
 	forbids := func(h http.Handler) bool {
 		return strings.Contains(get(h, "/?embed").Header().Get("Content-Security-Policy"), "frame-ancestors 'none'")

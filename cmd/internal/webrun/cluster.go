@@ -91,7 +91,7 @@ func stateOf(ctx context.Context, gateway *client.Admin) (state clusterState, er
 }
 
 var errDiskIsFilling = errors.New("the page has stopped the run, because the disk of a node was filling up: " +
-	"delete the run's namespace, whose name begins with \"experiment-\", and use fewer writes or smaller values, or a terminal")
+	"use fewer writes or smaller values, or a terminal")
 
 // watchDisks returns errDiskIsFilling once a node has lost more than limit bytes or half of its
 // free space, or the error of ctx. It cannot tell the run's data from other files on the same disk.
@@ -144,6 +144,9 @@ func (s *clusterState) network(ids []string) string {
 	}
 	return "network: {matrix_rtt_ms: {" + strings.Join(pairs, ", ") + "}}\n"
 }
+
+// thisCluster is the name of the scenario that is made from the running cluster.
+const thisCluster = "this-cluster"
 
 const clusterScenario = `# This scenario was made from the running cluster, so it also runs on its real nodes.
 scenario: v1
@@ -201,7 +204,7 @@ func scenarioFor(ctx context.Context, gateway *client.Admin) (examples.Example, 
 		cutOff, fault.FormatDuration(part))
 	text := fmt.Sprintf(clusterScenario, question, fault.FormatDuration(3*part), strings.Join(regions, ", "),
 		state.network(ids), storeOf(live.SettingsOf(status)), fault.FormatDuration(part), cutOff)
-	return examples.Example{Name: "this-cluster", Topic: ownTopic, Question: question, Text: text}, nil
+	return examples.Example{Name: thisCluster, Topic: ownTopic, Question: question, Text: text}, nil
 }
 
 // storeOf returns the fields of a scenario's store that give the simulator the settings of real

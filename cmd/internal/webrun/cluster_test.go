@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -151,5 +152,50 @@ func TestOtherSitesStartNoRun(t *testing.T) {
 	}
 	if response, _ := p.get("experiments/run/simulate/x"); response.StatusCode != http.StatusNotFound {
 		t.Errorf("a link to a run gets %s, want 404", response.Status)
+	}
+}
+
+func TestClusterInOneProcessIsOfferedNoPause(t *testing.T) {
+	p := serveCluster(t, harness.DevConfig(2, 1, wan.AWS(), t.TempDir()))
+	for name, want := range map[string]bool{thisCluster: false, "my-scenario": true} {
+		if _, text := p.get("experiments/snippets/" + name); strings.Contains(text, "proc.pause") != want || !strings.Contains(text, "proc.crash") {
+			t.Errorf("%s is offered %s", name, text)
+		}
+	}
+}
+
+func TestStoppedRunLeavesNoFaultAndNoNamespace(t *testing.T) {
+	const text = header + "time: {warmup: 1s, run: 1m}\nfaults: [{at: 0s, for: 1m, do: proc.crash, on: us-east}]\n"
+	for _, closesServer := range []bool{false, true} {
+		t.Run(fmt.Sprint("closes the server: ", closesServer), func(t *testing.T) {
+			t.Parallel()
+			cfg := harness.DevConfig(2, 1, wan.AWS(), t.TempDir())
+			s := New(Options{UI: http.NotFoundHandler(), Program: program, Limits: DefaultLimits()})
+			cfg.UI = s
+			p := page{t: t, url: harness.Start(t, cfg).URL()}
+			has := func(path, part string) bool {
+				_, body := p.get(path)
+				return strings.Contains(body, part)
+			}
+			const faults, namespaces = "admin/v1/chaos/faults", "nodes/us-east-1/admin/v1/client/v4/accounts/a/storage/kv/namespaces"
+
+			p.mustPass("preview/x", text)
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			p.post(ctx, "cluster/x", text)
+			for !has(faults, "proc.crash") {
+				time.Sleep(20 * time.Millisecond)
+			}
+			if closesServer {
+				s.Close()
+			} else {
+				stop()
+				p.mustPass("simulate/x", quick) // it waits for the end of the other
+			}
+			if has(faults, "proc.crash") || has(namespaces, "experiment-") || !has(namespaces, `"success":true`) {
+				_, left := p.get(namespaces)
+				t.Errorf("the run has left a fault or a namespace: %s", left)
+			}
+		})
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
+	"hearsay/sim/examples"
 	"hearsay/sim/scenario"
 )
 
@@ -324,10 +325,15 @@ func TestLatestReportsAreKept(t *testing.T) {
 	}
 }
 
-// firstLine returns the first event of a run.
-func firstLine(response *http.Response) string {
-	line, _ := bufio.NewReaderSize(io.LimitReader(response.Body, 1<<10), 16).ReadString('\n')
-	return line
+// awaitEvent reads the events of a run up to the first that contains text.
+func awaitEvent(t *testing.T, response *http.Response, text string) {
+	t.Helper()
+	for events := bufio.NewScanner(response.Body); events.Scan(); {
+		if strings.Contains(events.Text(), text) {
+			return
+		}
+	}
+	t.Fatalf("the run has ended without saying %q", text)
 }
 
 func TestRunsTakeTurns(t *testing.T) {
@@ -337,9 +343,7 @@ func TestRunsTakeTurns(t *testing.T) {
 echo begun >&2; while [ "$(cat x.yaml)" = endless ]; do sleep 0.01; done; true`, lock)))
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	if line := firstLine(p.post(ctx, "simulate/x", "endless")); !strings.Contains(line, "begun") {
-		t.Fatalf("the first run says %q, want that it has begun", line)
-	}
+	awaitEvent(t, p.post(ctx, "simulate/x", "endless"), "begun")
 
 	var waiting []*http.Response
 	for range maxWaiting {
@@ -368,7 +372,10 @@ func TestRunOnTheClusterNeedsItsPreview(t *testing.T) {
 }
 
 func TestEverySnippetRunsInTheTemplate(t *testing.T) {
-	c := newCatalogue(template)
+	c := sim.Must(snippetsFor(template, false))
+	if len(c.Faults) != len(faultFields) || len(c.Metrics) != len(metricFields("")) {
+		t.Errorf("the template gets only %v", c)
+	}
 	for field, snippets := range map[string][]snippet{"faults": c.Faults, "assert": c.Metrics} {
 		var abouts []string
 		for _, s := range snippets {
@@ -392,5 +399,47 @@ func TestEverySnippetRunsInTheTemplate(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestEveryOfferedLineFitsItsExample(t *testing.T) {
+	testenv.LongOnly(t, "reads each example 40 times")
+	dir := sim.Must(newRunDir())
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	for _, e := range examples.All() {
+		t.Run(e.Name, func(t *testing.T) {
+			t.Parallel()
+			offered := sim.Must(snippetsFor(e.Text, false))
+			if len(offered.Faults) < 3 || len(offered.Metrics) < 8 {
+				t.Errorf("the page offers only %v", offered)
+			}
+			for list, lines := range map[string][]snippet{"faults": offered.Faults, "assert": offered.Metrics} {
+				for _, s := range lines {
+					if _, err := firstCase([]byte(withItem(e.Text, list, s.Line)), dir); err != nil {
+						t.Errorf("%s: %v", s.Line, err)
+					}
+				}
+			}
+		})
+	}
+}
+
+// withItem adds an item to a list in the text of an example, as a user would.
+func withItem(text, list, item string) string {
+	for before, after := range map[string]string{":\n": ":\n  - " + item + "\n", ": [": ": [" + item + ", "} {
+		if strings.Contains(text, "\n"+list+before) {
+			return strings.Replace(text, "\n"+list+before, "\n"+list+after, 1)
+		}
+	}
+	return text + list + ": [" + item + "]\n"
+}
+
+func TestLogOfAnExampleCanBeDownloaded(t *testing.T) {
+	p := serve(t, nil)
+	if _, text := p.get("experiments/logs/shop-requests.csv"); !strings.Contains(text, "time,region,op,key") {
+		t.Errorf("the log is %.80q", text)
+	}
+	if response, _ := p.get("experiments/logs/README.md"); response.StatusCode != http.StatusNotFound {
+		t.Errorf("another file has the status %s", response.Status)
 	}
 }

@@ -53,7 +53,8 @@ export function Select<T>({
   );
 }
 
-export function Input({ label, value, set, max, required }: Field<string> & { max: number; required?: boolean }) {
+/** A line of text. `max` shortens what is pasted, so leave it out where a user's own data goes. */
+export function Input({ label, value, set, max, required }: Field<string> & { max?: number; required?: boolean }) {
   return (
     <label class="field">
       {label}

@@ -1,16 +1,19 @@
 // Keeps small texts across visits. Where the browser denies access to localStorage, as it may in a frame, nothing is kept.
 
-export function recall(key: string): string | null {
+/** `sessionStorage` belongs to one tab of the browser. */
+type Store = "localStorage" | "sessionStorage";
+
+export function recall(key: string, store: Store = "localStorage"): string | null {
   try {
-    return localStorage.getItem(key);
+    return window[store].getItem(key);
   } catch {
     return null;
   }
 }
 
-export function remember(key: string, text: string) {
+export function remember(key: string, text: string, store: Store = "localStorage") {
   try {
-    localStorage.setItem(key, text);
+    window[store].setItem(key, text);
   } catch {
     // The caller's copy in memory still serves this visit.
   }

@@ -65,6 +65,47 @@ test("a stopped container is shown as down, and the page keeps working", async (
   await says(page, "9 of 9 nodes ready");
 });
 
+test("a paused container is shown as down, and the page keeps working", async (t) => {
+  const page = await open(t, url, { expected: /status of 50[0234]/ });
+  await exec("docker", ["compose", "pause", "eu-west-1"]);
+  try {
+    await says(page, "eu-west-1 is down");
+    await write(page, "rug", "It is on 8 of 8 running nodes");
+  } finally {
+    await exec("docker", ["compose", "unpause", "eu-west-1"]);
+  }
+  await says(page, "9 of 9 nodes ready");
+});
+
+const stops = {
+  async Stop(page) {
+    await page.getByRole("link", { name: "Go back to stop it" }).click();
+    await press(page, "Stop");
+    await press(page, "Run on this cluster…"); // it waits for the end of the run
+    await button(page, /^Start/).waitFor();
+  },
+  async "the end of the console"() {
+    await exec("docker", ["compose", "stop", "console"]);
+    await exec("docker", ["compose", "up", "--detach", "--wait", "--no-deps", "console"]);
+  },
+};
+
+for (const [name, stop] of Object.entries(stops)) {
+  test(`a run that pauses a node leaves no fault and no namespace after ${name}`, async (t) => {
+    const page = await open(t, `${url}/#experiments?scenario=this-cluster`, { expected: /status of (404|50[0234])|net::ERR_/ });
+    const editor = field(page, "Scenario");
+    const pause = "{at: 0s, for: 30s, do: proc.pause, on: eu-west-1}";
+    await editor.fill((await editor.inputValue()).replace(/\{at: 10s.*/, pause));
+    await press(page, "Run on this cluster…");
+    await press(page, /^Start/);
+    await sees(onMap(page, "eu-west"), "proc.pause");
+    await stop(page);
+    assert.doesNotMatch((await hearsay("chaos", "list")).stdout, /proc\.pause/);
+    assert.doesNotMatch((await hearsay("kv", "namespace", "list")).stdout, /experiment-this-cluster/);
+    await hearsay("cluster", "ready", "--wait", "1m");
+  });
+}
+
 test("an experiment shows its name and its values, and a heal leaves it not checked", async (t) => {
   const page = await open(t, url);
   const run = hearsay("chaos", "run", "sim/web/test/isolation.yaml", "--target", "dev", "--report", "none");

@@ -74,9 +74,10 @@ test("a spectator writes keys, and the namespace of the run is only for reading"
   await keys.locator(".keys button").first().click();
   await keys.getByRole("textbox", { name: "Name", exact: true }).press("Enter");
   await look(page, "experiment-keys");
-  const changing = /^(New key|Write key|Delete key|Rename|Delete namespace)$/;
+  const changing = /^(New key|Write key|Delete key|Rename namespace|Delete namespace)$/;
   assert.equal(await keys.getByRole("button", { name: changing }).count(), 0);
   assert.match((await ended).stdout, /^Passed/m);
+  await sees(keys, /has no namespace “experiment-watched/);
 });
 
 test("a translated page on a phone follows a run that is interrupted, and one that is killed", async (t) => {

@@ -1,9 +1,12 @@
 // Tests the tab Experiments. The limits of its server have their tests in cmd/internal/webrun.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import test from "node:test";
-import { button, field, hears, hearsay, look, open, press, sees, start, translate, visit } from "./harness.js";
+import { button, directory, field, hears, hearsay, look, open, press, sees, start, translate, visit } from "./harness.js";
+import { answer, chaos } from "./live.js";
+import { escapeScript } from "./sandbox.js";
 
 const small = (...lines) => ["scenario: v1", "name: small", "topology: {regions: [us-east, eu-west]}", ...lines].join("\n");
 const endless = small("seeds: 100000");
@@ -65,8 +68,79 @@ test("a mistake is shown at its line, and no change is lost", async (t) => {
   await press(page, "Undo my changes");
   assert.equal(await editor.inputValue(), example);
   await page.reload();
+  await editor.fill(`${example} `);
+  assert.match(await answer(page, () => press(page, "Undo my changes"), false), /no longer the ones that you undid before/);
   await press(page, "Redo my changes");
   assert.equal(await editor.inputValue(), mistaken);
+  await press(page, "Redo my changes");
+  assert.equal(await editor.inputValue(), `${example} `);
+});
+
+test("Ctrl+Z takes back an added line, and each tab of the browser keeps its own text", async (t) => {
+  const { page, editor } = await openTab(t, "?scenario=my-steps");
+  await editor.press("Control+End");
+  await editor.pressSequentially("# mine");
+  const typed = await editor.inputValue();
+  await page.getByText("Add a fault or a metric").click();
+  await button(page, /^Add: Crash nodes/).press("Enter");
+  assert.match(await page.locator(":focus").getAttribute("aria-label"), /^Add: Crash nodes/);
+  assert.match(await editor.inputValue(), /proc\.crash/);
+  await editor.press("Control+z");
+  assert.equal(await editor.inputValue(), typed);
+
+  const [other] = await Promise.all([page.waitForEvent("popup"), page.evaluate(() => void window.open(location.href))]);
+  assert.equal(await field(other, "Scenario").inputValue(), typed);
+  await field(other, "Scenario").fill("theirs");
+  await page.reload();
+  assert.equal(await editor.inputValue(), typed);
+});
+
+test("changes to the scenario of a cluster stay with that cluster", async (t) => {
+  const { cluster, page, editor } = await openTab(t, "?scenario=this-cluster", { expected: /net::ERR_/ });
+  await editor.fill("mine");
+  await cluster.stop();
+  await link(page, "All experiments").click();
+  await sees(page.getByRole("alert"), "hearsay does not respond");
+  await start(t, "dev", "--listen", new URL(cluster.page).host, "--regions", 3, "--nodes-per-region", 1);
+  await page.goto(`${cluster.page}#experiments?scenario=nothing`);
+  await sees(page.getByRole("alert"), "There is no scenario “nothing”.");
+  await link(page, "this-cluster").click();
+  assert.match(await editor.inputValue(), /ap-northeast/);
+});
+
+test("the report says whatever the terminal says, and outlasts a reload", async (t) => {
+  const { page, editor, report } = await openTab(t, "?scenario=my-steps");
+  const file = join(await directory(t), "my-steps.yaml");
+  const text = (await editor.inputValue()).replace("for: 10s", 'for: "${cut}"') + "vary: {cut: [1s, 10s]}\nseeds: 2\ntime: 16s\n";
+  await writeFile(file, text.replace("at: 1s, for", "at: 7s, for"));
+  await editor.fill(await readFile(file, "utf8"));
+  await button(page, "Run").dblclick();
+  await report.locator("#steps").waitFor();
+  await page.reload();
+
+  const words = (all) => all.match(/[\p{L}\d.%±]*[\p{L}\d%]/gu).map((word) => word.toLowerCase());
+  const { stdout } = await hearsay("sim", "run", file, "--report", "none");
+  const [, ...paragraphs] = stdout.split("\n\n"); // the editor has the name and the question
+  assert.match(stdout, /Ann.*red/);
+  assert.match(stdout, /Note: line \d+: faults\[0\] lasts only/);
+  await report.locator("#steps").waitFor();
+  const shown = new Set(words(await report.locator("main").innerText()));
+  assert.deepEqual(words(paragraphs.join(" ")).filter((word) => !shown.has(word)), []);
+});
+
+test("the page offers the log that a scenario replays", async (t) => {
+  const { page } = await openTab(t, "?scenario=replay-with-cache-ttls");
+  const [log] = await Promise.all([page.waitForEvent("download"), link(page, "Download shop-requests.csv").click()]);
+  assert.match(await readFile(await log.path(), "utf8"), /time,region,op,key/);
+});
+
+test("a document in the report's frame reaches neither the page nor the cluster", async (t) => {
+  const { cluster, page, report } = await openTab(t, "?scenario=my-steps", { expected: /Content Security Policy|CORS|Fetch API/ });
+  await press(page, "Run");
+  await report.locator("#steps").waitFor();
+  const told = page.evaluate(() => new Promise((resolve) => addEventListener("message", (e) => resolve(e.data))));
+  await page.frames()[1].evaluate(escapeScript(cluster.page));
+  assert.deepEqual(await told, []);
 });
 
 test("a line can be added to a list in any style", async (t) => {
@@ -119,11 +193,37 @@ test("a run on the cluster shows its faults first, and leads from Live back to i
   await editor.fill(own.replace("time: 30s", "time: {warmup: 1s, run: 6s}").replace("at: 10s, for: 10s", "at: 2s, for: 2s"));
   await press(page, "Run on this cluster…"); // it waits for the end of the faults
   await press(page, /^Start/);
+  await link(page, "Go to the report").waitFor();
+  await page.waitForFunction(() => sessionStorage.getItem("hearsay-runs"));
+  await page.reload();
   await link(page, "Go to the report").click();
   await report.getByRole("img", { name: /Reads that miss/ }).waitFor();
   await report.getByText("The runs used real nodes").waitFor();
+  assert.doesNotMatch(await report.locator("main").innerText(), /seeds: 5/);
   await sees(page, `hearsay chaos run this-cluster.yaml --target dev --seed 1 --admin ${new URL(cluster.page).host}`);
   assert.doesNotMatch((await hearsay("chaos", "list", "--admin", cluster.page)).stdout, /isolate/);
+
+  // A refusal takes the place of the earlier verdict.
+  await press(page, "Run on this cluster…");
+  await button(page, /^Start/).waitFor();
+  await chaos(cluster, "isolate", "eu-west");
+  await press(page, /^Start/);
+  const panel = page.getByRole("region", { name: "Experiment" });
+  await sees(panel, "the cluster already has faults");
+  assert.doesNotMatch(await panel.innerText(), /Passed/);
+});
+
+test("a run on the cluster that waits for another says so, and can be stopped", async (t) => {
+  const { cluster, page } = await openTab(t, "?scenario=this-cluster");
+  await press(page, "Run on this cluster…");
+  await button(page, /^Start/).waitFor();
+  await fetch(`${cluster.page}/experiments/run/simulate/other`, { method: "POST", body: endless, signal: t.signal });
+  await press(page, /^Start/);
+  const panel = page.getByRole("region", { name: "Experiment" });
+  await sees(panel, "It waits for another experiment to end.");
+  await look(page, "experiment-waits");
+  await press(panel, "Stop");
+  await sees(panel, "It was stopped.");
 });
 
 test("the page says so if its server has stopped, which leaves no command behind", async (t) => {

@@ -21,11 +21,9 @@ import {
   select,
   start,
 } from "./harness.js";
+import { answer, anyPort, card, chaos, dev, healthy, says, write } from "./live.js";
 
-const anyPort = "127.0.0.1:0";
 const namespaces = "/admin/v1/client/v4/accounts/local/storage/kv/namespaces";
-const dev = (t, regions, nodes = 1, ...more) =>
-  start(t, "dev", "--listen", anyPort, "--regions", regions, "--nodes-per-region", nodes, ...more);
 
 /** Starts `hearsay node` on free ports. The flags are given without their dashes, and replace the defaults. */
 function startNode(t, flags, ...more) {
@@ -33,19 +31,9 @@ function startNode(t, flags, ...more) {
   return start(t, "node", ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, value]), ...more);
 }
 
-const card = (page, name) => page.getByRole("region", { name, exact: true });
-const says = (page, text) => sees(page.locator("#state"), text);
-const healthy = (page, text) => sees(page.locator("#state:not(.bad)"), text);
 const laptop = { width: 1440, height: 900 };
 /** A node can crash between the poll that lists it and the request for its replica. */
 const crashes = { expected: /status of 50[03]/ };
-
-async function write(page, region, value) {
-  await select(page, "Region", region);
-  await field(page, "Value").fill(value);
-  await press(page, "Write");
-  await sees(onMap(page, region), value);
-}
 
 /** Polls a condition that the page does not show. The limit only ends a test that hangs. */
 async function until(description, holds) {
@@ -212,7 +200,7 @@ test("the console is one screen, works by keyboard, and nothing moves when a fau
     for (const size of [phone.viewport, laptop]) {
       await resize(page, size);
       all.push(
-        await boxesOf(page, "#state, .dashboard > *, .map li, .console button:not(.chips > *), .chips > *, .lanes li, .plot, .swatches li"),
+        await boxesOf(page, "#state, .dashboard > *, .map li, .console button:not(.chips > *, .inspect), .chips > *, .lanes li, .plot, .swatches li"),
       );
     }
     assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), laptop.height);
@@ -339,7 +327,6 @@ const sampleSeconds = 2;
 /** Returns the rate that the page shows for a number of requests in one sample. */
 const rateOf = (requests) => String(requests / sampleSeconds);
 const arrivalTimes = (page) => page.locator(".lanes li > :last-child").allTextContents();
-const chaos = (cluster, ...args) => hearsay("chaos", ...args, "--admin", cluster.page);
 const firstNodes = (cluster) => cluster.regions.map((r) => r.nodes[0]);
 
 /** Sends requests for the key "hello", and returns the last response. A PUT writes the node's ID and a count from 1. */
@@ -621,11 +608,11 @@ test("faults and the profile can be changed", async (t) => {
   const cluster = await dev(t, 3);
   const page = await open(t, cluster.page);
 
-  // Clicking a link heals the command line's whole partition, but leaves other faults alone.
+  // Clicking a link heals the command line's whole partition after a question, but leaves other faults alone.
   await hearsay("chaos", "isolate", "eu-west", "--for", "1h", "--admin", cluster.page);
   await press(page, "Faults");
   await press(page, /^Link from us-east to ap-northeast/);
-  await press(page, /^Link from eu-west to us-east.*cut$/);
+  assert.equal(await answer(page, () => press(page, /^Link from eu-west to us-east.*cut$/)), "Heal net.isolate on eu-west?");
   await says(page, "us-east → ap-northeast is cut, but writes take a detour.");
   assert.equal(await page.locator(".cut-off").count(), 0);
   await press(page, /^Link from ap-northeast to eu-west/);
@@ -724,63 +711,29 @@ test("the web UI outlives nodes and the cluster", async (t) => {
   await inSheet(page, "Details", (sheet) => sees(sheet, "The latest request failed"));
 });
 
-/** Presses a button, and accepts the dialog that it opens with the given text. */
-async function answer(page, name, text) {
-  page.once("dialog", (dialog) => dialog.accept(text));
-  await press(page, name);
-}
+const answerTo = (page, name, reply) => answer(page, () => press(page, name), reply);
 
 async function createNamespace(page) {
-  await answer(page, "New namespace", "notes");
+  await answerTo(page, "New namespace", "notes");
   await sees(page, "The node listed no keys.");
-  await answer(page, "New namespace", "notes");
-  await sees(page, /The request failed: .*already exists/);
-  await press(page, "Dismiss");
-  await press(page, "Keys");
+  await answerTo(page, "New namespace", "notes");
+  await sees(card(page, "Keys"), /The request failed: .*already exists/);
 }
 
-async function editKeys(page, node) {
-  const namespaces = `${node.api}/client/v4/accounts/a/storage/kv/namespaces`;
-  const result = async (url) => (await (await fetch(url)).json()).result;
-  const notes = `${namespaces}/${(await result(namespaces))[0].id}`;
-  const extras = { expiration: Math.floor(Date.now() / 1000) + 86400, metadata: { by: "me" } };
-  const keys = [
-    { key: "a/<b>?", value: "old", ...extras },
-    { key: "binary", value: "/w==", base64: true },
-  ];
-  for (let i = 10; i < 40; i++) keys.push({ key: `k${i}`, value: "", metadata: { id: 2 ** 60 } });
-  await fetch(`${notes}/bulk`, { method: "PUT", body: JSON.stringify(keys), headers: { "Content-Type": "application/json" } });
-
-  await press(page, "List again");
-  await press(page, "a/<b>?");
-  await page.locator("textarea").fill("néw");
+async function createKey(page) {
+  await press(page, "New key");
+  await field(page, "Name").fill("a/<b>?");
+  await field(page, "Content").fill("néw");
   await look(page, "live-node");
   await press(page, "Write key");
   await sees(onMap(page, "attic"), "néw");
-  await page.locator("textarea").waitFor({ state: "detached" });
-  assert.deepEqual((await result(`${notes}/keys`))[0], { name: "a/<b>?", ...extras });
-
-  await press(page, "binary");
-  await sees(page, "not plain text");
-  assert(await button(page, "Write key").isDisabled());
-  await answer(page, "Delete key");
-  await button(page, "k38").waitFor(); // it moves up to the first page
-  await press(page, "Next keys");
-  await press(page, "k39");
-  await sees(page, "huge numbers");
-  await press(page, "Cancel");
-
-  await field(page, "Keys that begin with").fill("z");
-  await press(page, "New key");
-  await field(page, "Name").fill("zebra");
-  await press(page, "Write key");
-  await button(page, "zebra").waitFor();
+  await button(page, "a/<b>?").waitFor();
 }
 
 async function renameAndDeleteNamespace(page) {
-  await answer(page, "Rename", "memos");
-  await select(page, "Namespace", "memos");
-  await answer(page, "Delete namespace");
+  await answerTo(page, "Rename namespace", "memos");
+  await sees(page, "“a/<b>?” in memos");
+  await answerTo(page, "Delete namespace");
   await field(page, "Namespace").waitFor({ state: "detached" });
 }
 
@@ -808,7 +761,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   assert.equal(await button(page, /^(Faults|Crash|Cut off)/).count(), 0);
   await press(page, "Keys");
   await createNamespace(page);
-  await editKeys(page, node);
+  await createKey(page);
   await renameAndDeleteNamespace(page);
   await losePeer(page, node, other);
 });

@@ -130,7 +130,7 @@ test("a GIF has the whole replay on every map, and is made offline", async (t) =
   const cut = 'faults: {at: 2s, for: "${cut}", do: net.isolate, on: ap-northeast}';
   const card = await openCard(t, [threeRegions, fromAmerica, "vary: {cut: [0s, 6s]}", cut], { offline: true });
   const [download] = await Promise.all([card.page().waitForEvent("download"), press(card, "Download as an animated GIF")]);
-  await sees(card, "Saved as test.gif.");
+  await sees(card, "Downloading test.gif.");
   const gif = await card.page().evaluate(inspect, await readFile(await download.path(), "base64"));
   assert.deepEqual([gif.frameCount, gif.loops], [51, true]);
   const [first, last] = gif.blue;

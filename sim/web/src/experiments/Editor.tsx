@@ -12,6 +12,26 @@ interface Props {
   added?: string;
 }
 
+/** Changes the text of a textarea as typing would, because assigning a value erases the history that Ctrl+Z needs. */
+function retype(area: HTMLTextAreaElement, text: string) {
+  const old = area.value;
+  const shorter = Math.min(old.length, text.length);
+  let start = 0;
+  while (start < shorter && old[start] === text[start]) start++;
+  start = text.slice(0, start).lastIndexOf("\n") + 1; // so that no character is split
+  const focused = document.activeElement as HTMLElement;
+  const { scrollX, scrollY } = window;
+  area.inputMode = "none"; // so that a phone opens no keyboard
+  area.focus({ preventScroll: true });
+  area.setSelectionRange(start, old.length);
+  document.execCommand("insertText", false, text.slice(start));
+  if (area.value !== text) area.value = text; // execCommand is deprecated, although nothing replaces it
+  area.blur();
+  area.inputMode = "";
+  focused.focus({ preventScroll: true });
+  scrollTo(scrollX, scrollY);
+}
+
 export function Editor({ text, edit, submit, wrong, added }: Props) {
   const frame = useRef<HTMLDivElement>(null);
   /** Scrolls only the editor, because on a phone the page would move away from the button that was pressed. */
@@ -20,6 +40,11 @@ export function Editor({ text, edit, submit, wrong, added }: Props) {
     const line = box.querySelector(selector)?.getBoundingClientRect();
     if (line) box.scrollTop += line.top - box.getBoundingClientRect().top - (box.clientHeight - line.height) / 2;
   }
+  const area = useRef<HTMLTextAreaElement>(null);
+  useLayoutEffect(() => void (area.current!.value = text), []);
+  useLayoutEffect(() => {
+    if (area.current!.value !== text) retype(area.current!, text);
+  }, [text]);
   useLayoutEffect(() => reveal(".wrong-line"), [wrong]);
   useLayoutEffect(() => reveal(".added-line"), [added]);
   function classOf(line: string, number: number) {
@@ -36,9 +61,9 @@ export function Editor({ text, edit, submit, wrong, added }: Props) {
           ))}
         </ol>
         <textarea
+          ref={area}
           aria-label="Scenario"
           aria-invalid={wrong !== undefined}
-          value={text}
           onInput={(e) => edit(e.currentTarget.value)}
           onKeyDown={(e) => e.key === "Enter" && (e.ctrlKey || e.metaKey) && submit()}
           spellcheck={false}

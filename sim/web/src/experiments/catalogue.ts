@@ -14,18 +14,23 @@ export interface Snippet {
   about: string;
 }
 
-export interface Catalogue {
-  examples: Example[];
+export interface Snippets {
   faults: Snippet[];
   metrics: Snippet[];
+}
+
+export interface Catalogue {
+  examples: Example[];
+  logs: string[];
   whyNoCluster?: string;
 }
 
 /** The name of the scenario that is made from the running cluster. */
 export const thisCluster = "this-cluster";
 
-export async function load<T>(what: "catalogue" | "fitting"): Promise<T> {
-  const response = await fetch(`experiments/${what}`);
+export async function load<T>(what: "catalogue" | "fitting" | `snippets/${string}`): Promise<T> {
+  const response = await fetch(`experiments/${what}`).catch(() => undefined);
+  if (!response) throw new Error("hearsay does not respond. Check that it is running, and reload this page.");
   if (!response.ok) throw new Error(`The experiments could not be loaded: ${response.statusText}.`);
   return response.json();
 }

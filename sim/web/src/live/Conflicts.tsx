@@ -4,10 +4,10 @@ import { Card, Problem } from "../controls";
 import { has } from "../features";
 import { duration } from "../format";
 import type { Loaded } from "../hooks";
-import { Value } from "../map/WorldMap";
-import { byVersion, describeKey, describeUpdate, get, writerOf, type Conflict } from "./api";
+import { byVersion, describeKey, get, writerOf, type Conflict, type Update } from "./api";
 import { msBetween } from "./cluster";
 import { colourOf } from "./colours";
+import { NoValue, Value } from "./Value";
 
 const shown = 10;
 
@@ -23,6 +23,10 @@ export async function fetchConflicts(): Promise<Conflict[]> {
     .map((same) => same.sort((a, b) => byVersion(a.winner, b.winner)).at(-1)!)
     .slice(-shown)
     .reverse();
+}
+
+function Side({ update, other }: { update: Update; other: Update }) {
+  return update.deleted ? <NoValue text="deleted" /> : <Value value={update} others={[other]} colour={colourOf(update, [other])} />;
 }
 
 interface Props extends Loaded<Conflict[]> {
@@ -51,8 +55,7 @@ export function Conflicts({ value: conflicts = [], error, spoken, invites }: Pro
           <li key={loser.version}>
             <h3 title={key}>{describeKey({ namespace: title, key })}</h3>
             <p>
-              <Value text={describeUpdate(loser)} colour={colourOf(loser, [winner])} /> lost to{" "}
-              <Value text={describeUpdate(winner)} colour={colourOf(winner, [loser])} />
+              <Side update={loser} other={winner} /> lost to <Side update={winner} other={loser} />
             </p>
             <p class="note">
               <span>{writerOf(winner)}</span> wrote {duration(msBetween(loser.at, winner.at))} after{" "}

@@ -1,7 +1,7 @@
 // The progress and the verdict of `hearsay chaos run`, in the place of the map's hints.
 
 import { useState } from "preact/hooks";
-import { isRunning, linkTo, useRuns } from "../experiments/run";
+import { linkTo, useRuns } from "../experiments/run";
 import { recall, remember } from "../storage";
 import type { Experiment, PlannedFault } from "./api";
 import { Sheet } from "./Sheet";
@@ -45,8 +45,7 @@ export function ExperimentPanel({ experiment, dismiss }: { experiment: Experimen
   const outcome = passed ? "good" : "bad";
   const reason = passed ? "A run that passes deletes its keys. The figures are under Result." : experiment.reason;
   const about = [!verdict && variant && `With ${variant}.`, question].filter(Boolean).join(" ");
-  const own = useRuns().findLast((r) => r.mode === "cluster");
-  if (own && isRunning(own) && !verdict) own.shownAs = experiment.id;
+  const own = useRuns().find((r) => r.shownAs === experiment.id);
   return (
     <section class="experiment" aria-label="Experiment">
       <div class="title">
@@ -54,7 +53,7 @@ export function ExperimentPanel({ experiment, dismiss }: { experiment: Experimen
           <small>Experiment</small> {name}
         </h2>
         {!verdict && <span class="note caution">Change no faults meanwhile.</span>}
-        {own?.shownAs === experiment.id && (
+        {own && (
           <a class="button small" href={linkTo(own.name)}>
             {verdict ? "Go to the report" : "Go back to stop it"}
           </a>

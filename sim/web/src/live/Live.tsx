@@ -5,20 +5,23 @@ import { Card, Problem, Select } from "../controls";
 import { has } from "../features";
 import { messageOf } from "../format";
 import { useLoad } from "../hooks";
+import { heal } from "./actions";
 import { Activity, EventLog } from "./Activity";
 import { describeExperiment, describeKey, isRunning, kv, send, type Change, type Key } from "./api";
 import { fetchCluster, isReady, otherFaults, type Cluster, type Node } from "./cluster";
 import { Conflicts, fetchConflicts } from "./Conflicts";
-import { Data } from "./Data";
 import { ExperimentPanel, useDismissal } from "./Experiment";
-import { Faults, heal } from "./Faults";
+import { Faults } from "./Faults";
 import { observe, some } from "./history";
+import { Keys } from "./keys/Keys";
 import { LiveMap } from "./LiveMap";
 import { Nodes } from "./Nodes";
+import { OwnRunPanel, useOwnRun } from "./OwnRun";
 import { read, Read, type Reading } from "./Read";
 import { fetchReplicas, profileOf, Replicas } from "./Replicas";
 import { Sheet } from "./Sheet";
 import { choose, enterRun, follow, isBusy, noSubject, release, type Choice, type Subject } from "./subject";
+import { Inspect, ValueDialog, type Known } from "./Value";
 import { firstKey, Spread, WriteForm } from "./Write";
 import "./live.css";
 
@@ -45,6 +48,16 @@ function headline(cluster: Cluster): string {
 }
 
 export function Live() {
+  const [inspected, inspect] = useState<Known>();
+  return (
+    <Inspect.Provider value={inspect}>
+      <Console />
+      {inspected && <ValueDialog value={inspected} close={() => inspect(undefined)} />}
+    </Inspect.Provider>
+  );
+}
+
+function Console() {
   const watched = useRef(noSubject);
   const [choices, setChoices] = useState(0);
   const [changes, setChanges] = useState(0);
@@ -67,6 +80,7 @@ export function Live() {
   const conflicts = useLoad(fetchConflicts, [value?.cluster.conflicts], conflictPoll);
   const history = useMemo(() => value && observe(value.cluster), [value]);
   const [dismissed, dismiss] = useDismissal(value?.cluster.experiment);
+  const ownRun = useOwnRun(value?.cluster.experiment);
 
   // An old result would seem to be about the new write or key.
   useEffect(() => setReading(undefined), [bookmark, JSON.stringify(value?.subject)]);
@@ -132,12 +146,12 @@ export function Live() {
           <Nodes cluster={cluster} history={history} change={change} />
         </Sheet>
         <Sheet name="Keys">
-          <Data cluster={cluster} changes={changes} change={change} watch={watch("opened")} />
+          <Keys cluster={cluster} watched={subject} watch={watch("opened")} />
         </Sheet>
         {has("cluster") && <Profile cluster={cluster} ofKey={profileOf(replicas)} change={change} />}
       </div>
       <p id="status" class="unseen" role="status">
-        {experiment && !dismissed && describeExperiment(experiment)}
+        {experiment && !dismissed && !ownRun && describeExperiment(experiment)}
       </p>
       {refused && (
         <div class="toast">
@@ -170,7 +184,11 @@ export function Live() {
           </button>
         </Card>
         <LiveMap cluster={cluster} replicas={replicas} subject={subject} change={change} read={readAt}>
-          {experiment && !dismissed && <ExperimentPanel experiment={experiment} dismiss={dismiss} />}
+          {ownRun ? (
+            <OwnRunPanel run={ownRun} dismissed={dismiss} />
+          ) : (
+            experiment && !dismissed && <ExperimentPanel experiment={experiment} dismiss={dismiss} />
+          )}
         </LiveMap>
         <Read reading={reading} withBookmark={bookmark ? withBookmark : undefined} setWithBookmark={setWithBookmark} />
         <Conflicts {...conflicts} spoken={quiet} invites={has("cluster") && !isRunning(experiment)} />

@@ -5,12 +5,13 @@ import { useRef, useState } from "preact/hooks";
 import { has, reducedMotion } from "../features";
 import { useFrames } from "../hooks";
 import { clamp } from "../map/layout";
-import { Value, WorldMap, type Way } from "../map/WorldMap";
+import { WorldMap, type Way } from "../map/WorldMap";
+import { nodeAction, regionAction } from "./actions";
 import type { Change, Key } from "./api";
 import { faultsAt, isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, type Node } from "./cluster";
 import { colourOf, distinguish } from "./colours";
-import { nodeAction, regionAction } from "./Faults";
 import { describeEntry, entriesOf, Held, profileOf, shownBy, valuesOf, type ReplicasByNode } from "./Replicas";
+import { NoValue } from "./Value";
 
 const slowMotion = 15; // a replay takes this many times as long as the delay of its link
 const shortestReplay = 400; // ms
@@ -100,12 +101,13 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   const hasRows = (region: string) => !crowded && nodesOf(cluster, region).length <= roomy.rows;
   const crashing = cluster.regions.some(hasRows) ? "a power button crashes a node" : "you can crash a node under Nodes";
 
+  const hasProfile = (profileOf(replicas) ?? cluster.profile ?? "fast") !== "fast";
+  /** Under a profile, the values do not wait for the replay, because the stripes must say what a read gets now. */
   function shownAt(node: Node) {
-    const before = responds(node) ? flying.find((a) => a.to === node.region)?.before : undefined;
+    const before = responds(node) && !hasProfile ? flying.find((a) => a.to === node.region)?.before : undefined;
     return (before ?? replicas).get(node.name);
   }
   distinguish(cluster.nodes.flatMap((n) => entriesOf(shownAt(n))).map((entry) => entry.write));
-  const hasProfile = (profileOf(replicas) ?? cluster.profile ?? "fast") !== "fast";
 
   function heading(region: string) {
     const action = regionAction(cluster, region);
@@ -120,7 +122,7 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   function chip(node: Node) {
     const replica = shownAt(node);
     const text = replica ? describeEntry(shownBy(replica)) : (shortNames[node.condition] ?? node.condition);
-    const value = replica ? <Held entry={shownBy(replica)} others={valuesOf(replicas)} /> : <Value text={text} />;
+    const value = replica ? <Held entry={shownBy(replica)} others={valuesOf(replicas)} inert /> : <NoValue text={text} />;
     // A fault of the whole region marks only its card.
     const isShared = (fault: string) => nodesOf(cluster, node.region).every((n) => faultsAt(cluster, n).includes(fault));
     const own = faultsAt(cluster, node).filter((fault) => !isShared(fault));

@@ -3,9 +3,9 @@
 import { digits } from "../chart/units";
 import { Scroll } from "../controls";
 import { count } from "../format";
+import { nodeAction } from "./actions";
 import type { Change } from "./api";
 import { atMost, isFailing, nodesOf, type Cluster, type Node } from "./cluster";
-import { nodeAction } from "./Faults";
 import { figuresOf, type History } from "./history";
 
 export function Nodes({ cluster, history, change }: { cluster: Cluster; history: History; change: Change }) {

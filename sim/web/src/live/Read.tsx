@@ -3,25 +3,23 @@
 import { Card } from "../controls";
 import { has } from "../features";
 import { messageOf } from "../format";
-import { Value } from "../map/WorldMap";
-import { brief, failureOf, kv, newestOf, request, unpadded, writerOf, type Entry, type Key } from "./api";
+import { kv, newestOf, writerOf, type Entry, type Key } from "./api";
 import { staleness, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
-import { contrast, fetchReplicas, Held } from "./Replicas";
+import { excerptOf } from "./excerpt";
+import { fetchReplicas, Held } from "./Replicas";
+import { NoValue, Value, type Known } from "./Value";
+import { readValue } from "./values";
 
-/** The codes of the REST API for a key or a namespace that does not exist, and for a bookmark that the node cannot honour in time. */
-const notFound = [10009, 10013];
+/** The code of the REST API for a bookmark that the node cannot honour in time. */
 const behindBookmark = 19002;
-
-/** The number of characters of a value that a reading keeps. */
-const maxValue = 1024;
 
 /** A read. It has neither `result` nor `error` while it waits for the response. */
 export interface Reading {
   node: string;
   result?: {
     /** The value, or undefined if the key was not found. */
-    text?: string;
+    value?: Known;
     version: string;
     /** The node's own bound, in seconds. */
     staleness: number;
@@ -32,28 +30,20 @@ export interface Reading {
 }
 
 export async function read(cluster: Cluster, node: Node, subject: Key, bookmark?: string): Promise<Reading> {
-  const { key } = subject;
-  if (key === "." || key === "..") return { node: node.name, error: "cannot be asked for this key by a browser." };
   const replicas = await fetchReplicas(cluster, subject);
   const all = [...replicas.values()];
   // A node that is cut off may not even have the namespace.
   const namespace = replicas.get(node.name)?.namespace || all.find((r) => r.namespace)?.namespace;
   if (!namespace) return { node: node.name, error: "has nothing to read yet. Write a key first." };
   try {
-    const path = `${node.admin}${kv}/namespaces/${namespace}/values/${encodeURIComponent(key)}`;
-    const response = await request(path, { headers: bookmark ? { "Hearsay-Bookmark": bookmark } : {} });
-    const failure = response.ok ? undefined : await failureOf(response);
-    if (failure?.code === behindBookmark)
-      return { node: node.name, error: "lacks your last write. It waited, and then refused instead of being stale." };
-    if (failure && !notFound.includes(failure.code)) throw new Error(failure.message);
-
-    const text = response.ok ? unpadded((await response.text()).slice(0, maxValue)) : undefined;
-    const version = response.headers.get("Hearsay-Version") ?? "";
+    const { stored, version, staleness } = await readValue(`${node.admin}${kv}/namespaces/${namespace}`, subject.key, bookmark);
+    const value = stored && { ...excerptOf(stored.bytes), whole: stored.bytes };
     const newest = newestOf(all.map((r) => r.holds));
-    const isMissed = newest && newest.write.version > version && (response.ok || newest.state === "live");
-    const staleness = parseFloat(response.headers.get("Hearsay-Staleness") ?? "");
-    return { node: node.name, result: { text, version, staleness, missed: isMissed ? newest : undefined } };
+    const isMissed = newest && newest.write.version > version && (stored || newest.state === "live");
+    return { node: node.name, result: { value, version, staleness, missed: isMissed ? newest : undefined } };
   } catch (e) {
+    if (e instanceof Error && e.cause === behindBookmark)
+      return { node: node.name, error: "lacks your last write. It waited, and then refused instead of being stale." };
     return { node: node.name, error: `failed: ${messageOf(e)}` };
   }
 }
@@ -95,20 +85,16 @@ export function Read({ reading, withBookmark, setWithBookmark }: Props) {
 function Outcome({ node, result, error }: Reading) {
   if (error) return <p>{`${node} ${error}`}</p>;
   if (!result) return <p>Waiting for {node} …</p>;
-  const { text, missed } = result;
+  const { value, missed } = result;
   return (
     <>
       <p>
         {node} returned{" "}
-        {text === undefined ? (
-          <Value text="not found" />
-        ) : (
-          <Value text={brief(contrast(text, missed ? [missed.begins] : []))} colour={colourOf(result)} />
-        )}
+        {value ? <Value value={value} others={missed && [missed]} colour={colourOf(result)} /> : <NoValue text="not found" />}
       </p>
       {missed && (
         <p>
-          <b class="bad">Stale:</b> it missed <Held entry={missed} others={[text ?? ""]} /> from{" "}
+          <b class="bad">Stale:</b> it missed <Held entry={missed} others={value ? [value] : []} /> from{" "}
           <span class="name">{writerOf(missed.write)}.</span>
         </p>
       )}

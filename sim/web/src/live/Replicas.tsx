@@ -2,10 +2,11 @@
 
 import { Copy, Scroll } from "../controls";
 import { duration } from "../format";
-import { Value } from "../map/WorldMap";
-import { brief, describeKey, excerpt, get, writerOf, type Entry, type Key, type Provenance } from "./api";
+import { describeKey, get, writerOf, type Entry, type Excerpt, type Key, type Provenance } from "./api";
 import { responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf, distinguish } from "./colours";
+import { label } from "./excerpt";
+import { NoValue, Value } from "./Value";
 
 /** The entries of one key, by the name of the node. A node that did not respond is left out. */
 export type ReplicasByNode = Map<string, Provenance>;
@@ -35,34 +36,15 @@ export function profileOf(replicas: ReplicasByNode): string | undefined {
 /** Returns the entries that a node stores or shows. */
 export const entriesOf = (replica?: Provenance) => [replica?.holds ?? [], replica?.shows ?? []].flat();
 
-export const describeEntry = (entry: Entry | null) =>
-  entry?.state === "live" ? excerpt(entry) : (entry?.state ?? "nothing");
+export const describeEntry = (entry: Entry | null) => (entry?.state === "live" ? label(entry) : (entry?.state ?? "nothing"));
 
-/** The number of characters of a value that the narrowest label shows. */
-const visible = 7;
-
-/** Shortens a value so that it begins just before the place where it differs from others that begin alike. */
-export function contrast(text: string, others: string[]): string {
-  const own = [...text];
-  const shared = others
-    .filter((other) => other !== text)
-    .map((other) => {
-      const characters = [...other];
-      const differs = own.findIndex((character, i) => character !== characters[i]);
-      return differs < 0 ? own.length : differs;
-    });
-  const longest = Math.max(0, ...shared);
-  return longest < visible ? text : `…${own.slice(longest - 1).join("")}`;
+/** Shows an entry. The other properties are those of a Value. */
+export function Held({ entry, ...props }: { entry: Entry | null; others: Excerpt[]; inert?: boolean }) {
+  if (entry?.state !== "live") return <NoValue text={describeEntry(entry)} />;
+  return <Value value={entry} colour={colourOf(entry.write)} {...props} />;
 }
 
-/** Shows an entry. Of a value, it shows the part that tells it from the `others`. */
-export function Held({ entry, others = [] }: { entry: Entry | null; others?: string[] }) {
-  if (entry?.state !== "live") return <Value text={describeEntry(entry)} />;
-  const part = contrast(entry.begins, others);
-  return <Value text={part === entry.begins ? excerpt(entry) : brief(part)} colour={colourOf(entry.write)} />;
-}
-
-export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap(entriesOf).map((entry) => entry.begins);
+export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap(entriesOf);
 
 function origin(cluster: Cluster, entry: Entry): string {
   const { write, from } = entry;
@@ -102,7 +84,7 @@ export function Replicas({ cluster, replicas, subject }: { cluster: Cluster; rep
                 <tr key={n.name}>
                   <th scope="row">{n.name}</th>
                   <td>
-                    <Held entry={entry} />
+                    <Held entry={entry} others={valuesOf(replicas)} />
                   </td>
                   <td class="note">{entry ? origin(cluster, entry) : "it has received no write for this key"}</td>
                 </tr>

@@ -5,10 +5,11 @@ import { Form, Input, Select } from "../controls";
 import { has } from "../features";
 import { duration, plural } from "../format";
 import { recall, remember } from "../storage";
-import { kv, maxKeyLength, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
+import { kv, newestOf, send, writerOf, type Change, type Key } from "./api";
 import { isReady, linkOf, nodesOf, responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
 import { fetchReplica, Held, valuesOf, type ReplicasByNode } from "./Replicas";
+import { writeValue } from "./values";
 
 /** The key that `hearsay dev` suggests for curl. The form always writes to its namespace. */
 export const firstKey: Key = { namespace: "notes", key: "hello" };
@@ -21,7 +22,7 @@ async function write(node: Node, key: Key, value: string) {
     const created = await send("POST", namespaces, { title: key.namespace });
     id = (await created.json()).result.id;
   }
-  return writeKey("PUT", `${namespaces}/${id}`, { key: key.key, value });
+  return writeValue(`${namespaces}/${id}`, key.key, { value: new Blob([value]) });
 }
 
 const suggestionKey = "hearsay.suggestion";
@@ -56,8 +57,8 @@ export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
   }
   return (
     <Form submit={() => change(submit)}>
-      <Input label="Key" value={key} set={type} max={maxKeyLength} required />
-      <Input label="Value" value={value} set={setTyped} max={1024} />
+      <Input label="Key" value={key} set={type} required />
+      <Input label="Value" value={value} set={setTyped} />
       <Select label="Region" options={cluster.regions} value={region} set={setRegion} />
       <button class="primary">Write</button>
     </Form>

@@ -1,12 +1,7 @@
 // Requests to the admin port and the REST API. Paths are relative, so the UI also works under a path prefix.
 
-import { plural } from "../format";
-
 export const kv = "admin/v1/client/v4/accounts/local/storage/kv";
 export const faults = "admin/v1/chaos/faults";
-
-/** The most characters that an input for a key accepts. */
-export const maxKeyLength = 512;
 
 const timeout = 30_000; // ms
 
@@ -20,27 +15,19 @@ export async function failureOf(response: Response): Promise<{ code: number; mes
   return error ? { code: 0, message: error } : errors[0];
 }
 
-/** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
-export async function send(method: string, path: string, body?: unknown): Promise<Response> {
-  const json = body !== undefined && { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
-  const response = await request(path, { method, ...json });
+/** Returns a response that has succeeded, and otherwise throws the server's error message. */
+export async function succeeded(response: Response): Promise<Response> {
   if (!response.ok) throw new Error((await failureOf(response)).message);
   return response;
 }
 
-export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
-
-/**
- * Writes or deletes one key in the namespace at `path`. The bulk endpoint takes the value, the metadata and the
- * expiration in a single request, and also keys such as "..", which a browser would remove from a path.
- * It returns the bookmark of the write.
- */
-export async function writeKey(method: "PUT" | "DELETE", path: string, item: { key: string; value?: string }) {
-  const response = await send(method, `${path}/bulk`, [method === "PUT" ? item : item.key]);
-  const { result } = await response.json();
-  if (result.successful_key_count !== 1) throw new Error(`“${item.key}” was not written. Try again.`);
-  return response.headers.get("Hearsay-Bookmark") ?? undefined;
+/** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
+export async function send(method: string, path: string, body?: unknown): Promise<Response> {
+  const json = body !== undefined && { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
+  return succeeded(await request(path, { method, ...json }));
 }
+
+export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
 
 /** A key. `namespace` is the title of its namespace, not the id. */
 export interface Key {
@@ -98,6 +85,7 @@ export interface Write {
   region: string;
   at: string;
 }
+/** The length of a value, and its first bytes. Bytes that are not UTF-8 have become U+FFFD. */
 export interface Excerpt {
   bytes: number;
   begins: string;
@@ -165,26 +153,21 @@ export interface PlannedFault {
 /** The number of characters of a key, a title or a value that a sentence quotes. */
 export const maxQuoted = 40;
 
+/** Shows the spaces at both ends of a text and its line breaks, and keeps other control characters from acting. */
+export const visible = (text: string) =>
+  text
+    .replace(/^ +| +$/g, (spaces) => "␣".repeat(spaces.length))
+    .replace(/\r?\n/g, "↵")
+    .replaceAll("\t", "⇥")
+    .replace(/[\p{Bidi_Control}\p{Cc}]/gu, "\ufffd");
+
 /** Prepares a client's text for a sentence, which it must neither crowd out nor reverse with a control character. */
 export function brief(text: string): string {
-  const characters = [...text.replace(/\p{Bidi_Control}/gu, "\ufffd")];
+  const characters = [...visible(text)];
   return characters.slice(0, maxQuoted).join("") + (characters.length > maxQuoted ? "…" : "");
 }
 
 export const describeKey = ({ namespace, key }: Key) => `“${brief(key)}” in ${brief(namespace)}`;
-
-/** The spaces with which an experiment fills a value up to its size. */
-const padding = / {16,}$/;
-
-export const unpadded = (value: string) => value.replace(padding, "");
-
-export function excerpt({ bytes, begins }: Excerpt): string {
-  if (begins.trim() === "") return plural(bytes, "byte");
-  if (padding.test(begins)) return brief(begins.trimEnd());
-  return brief(new TextEncoder().encode(begins).length < bytes ? `${begins}…` : begins);
-}
-
-export const describeUpdate = (update: Update) => (update.deleted ? "(deleted)" : excerpt(update));
 
 export const writerOf = (write: Write) => write.name || write.node;
 

@@ -135,13 +135,17 @@ function byRegion(fault: Fault, nodes: Node[]): Fault {
   };
 }
 
+/** Returns the nodes that some names of a fault stand for. Without names, that is all of them. */
+export const selected = (cluster: Cluster, names?: string[]) =>
+  cluster.nodes.filter((n) => !names || names.includes(n.name) || names.includes(n.region));
+
 export const isCut = (link: Link) => link.cutBy.length > 0;
 
 /**
  * Reports whether a fault appears as cut links between regions. It does not consult `cutBy`, because links and faults
  * come from two requests, between which a fault can begin or end.
  */
-export function cutsLinks({ links, regions }: Cluster, fault: Fault): boolean {
+function cutsLinks({ links, regions }: Cluster, fault: Fault): boolean {
   const names = [fault.on, fault.from, fault.to, fault.groups?.flat()].flatMap((names) => names ?? []);
   const cuts = ["net.cut", "net.isolate", "net.partition"].includes(fault.do);
   const isWithinRegion = names.length > 1 && new Set(names).size === 1;
@@ -167,10 +171,8 @@ export const otherFaults = (cluster: Cluster) =>
  * shows as "down" instead, and a cut between regions as a cross.
  */
 export function faultsAt(cluster: Cluster, node: Node): string[] {
-  const select = (names?: string[]) =>
-    cluster.nodes.filter((n) => !names || names.includes(n.name) || names.includes(n.region));
   function isMarked(f: Fault) {
-    const sides = (f.groups ?? [f.on, f.from, f.to]).map(select);
+    const sides = (f.groups ?? [f.on, f.from, f.to]).map((names) => selected(cluster, names));
     return sides.some((side) => side.includes(node) && sides.every((other) => side.length <= other.length));
   }
   const marked = unreported(cluster).filter(isMarked);

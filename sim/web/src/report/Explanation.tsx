@@ -130,7 +130,8 @@ export function Explanation({ failure: f, properties }: { failure: Failure; prop
         </>
       )}
       {f.chances && <Chances chances={f.chances} />}
-      <Copy label="Command that replays the failure" text={f.replay} />
+      {/* The command names a file beside the report, which a server does not keep. */}
+      {location.protocol === "file:" && <Copy label="Command that replays the failure" text={f.replay} />}
     </Card>
   );
 }

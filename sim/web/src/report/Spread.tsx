@@ -99,7 +99,7 @@ function SaveGIF({ film, name }: { film: () => Film; name: string }) {
       const gif = await record(film(), (share) => setState(share < 1 ? `Drawing, ${Math.floor(100 * share)} %…` : "Compressing…"));
       const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(gif), download: `${name}.gif` });
       link.click();
-      setState(`Saved as ${link.download}.`);
+      setState(`Downloading ${link.download}.`);
     } catch (e) {
       setState(`The GIF could not be made: ${messageOf(e)}`);
     }

@@ -100,6 +100,22 @@ function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }
   );
 }
 
+/** Shows what each step of a script has returned, which answers the question of most scripts. */
+export function Steps({ summary: { variants, runs } }: { summary: Summary }) {
+  const scripted = variants.filter((v) => v.transcript);
+  if (scripted.length === 0) return null;
+  return (
+    <Card id="steps" title="Steps" about={runs > variants.length ? "These are the results of the first seed." : undefined}>
+      {scripted.map(({ settings, transcript }) => (
+        <>
+          {settings && <h3>{settingsName(settings)}</h3>}
+          <pre tabIndex={0}>{transcript!.join("\n")}</pre>
+        </>
+      ))}
+    </Card>
+  );
+}
+
 /** These limits keep a report within three screens until the reader unfolds something. */
 const maxPlots = 6;
 const maxRows = 12;

@@ -22,7 +22,8 @@ export interface Setting {
 }
 
 export interface Summary {
-  variants: { settings?: Setting[] }[];
+  runs: number;
+  variants: { settings?: Setting[]; transcript?: string[] }[];
   metrics: Metric[];
   other_metrics?: Metric[];
   over_time?: Metric[];

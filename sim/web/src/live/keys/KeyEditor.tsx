@@ -1,0 +1,136 @@
+// Shows and edits the value, the metadata and the TTL of one key at one node.
+
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Form, Input, Problem } from "../../controls";
+import { useLoad } from "../../hooks";
+import { brief } from "../api";
+import { excerptOf } from "../excerpt";
+import { describeEntry, fetchReplica } from "../Replicas";
+import { WholeValue } from "../Value";
+import { deleteValue, readValue, writeValue } from "../values";
+import { fieldsOf, minTTL, putOf, type Edits } from "./draft";
+import type { Replica } from "./KeyList";
+import { goTo, keepBookmark, update, useAttempt } from "./state";
+
+const unixTime = () => Date.now() / 1000;
+
+interface Props {
+  replica: Replica;
+  /** The name of the key, or "" for a new one. */
+  opened: string;
+  edits: Edits;
+  changed: () => void;
+  readOnly: boolean;
+}
+
+export function KeyEditor({
+  replica: { node, title, path, bookmark, reloads },
+  opened,
+  edits,
+  changed,
+  readOnly,
+}: Props) {
+  const { value: loaded, error } = useLoad(
+    async () => ({ opened, at: unixTime(), read: opened ? await readValue(path, opened, bookmark) : undefined }),
+    [opened, reloads],
+  );
+  const [attempt, problem] = useAttempt();
+  const [done, setDone] = useState<{ key: string; text: string }>();
+  const section = useRef<HTMLElement>(null);
+  const isLoaded = loaded?.opened === opened;
+  useLayoutEffect(() => section.current!.scrollIntoView({ block: "nearest" }), [isLoaded, problem]);
+
+  const read = isLoaded ? loaded.read : undefined;
+  const stored = read?.stored;
+  const fields = { ...fieldsOf(opened, stored, loaded?.at ?? 0), ...edits };
+  // The first change notes which write it is based on, because a later reload must not excuse overwriting another.
+  const edit = (change: Edits) => update({ edits: { version: read?.version, ...edits, ...change } });
+
+  /** Asks before a write replaces a value that the user has not seen. */
+  async function mayReplace(key: string) {
+    const { holds } = await fetchReplica(node, { namespace: title, key });
+    const isSeen = key === opened && holds?.write.version === (edits.version ?? read?.version);
+    if (holds?.state !== "live" || isSeen) return true;
+    const other = `“${brief(key)}” ${key === opened ? "has changed" : "already exists"} at ${node.name}`;
+    return confirm(
+      `${other}, and has the value ${describeEntry(holds)}. Replace that value, its metadata and its TTL?`,
+    );
+  }
+  function finish(key: string, text: string, written?: string) {
+    keepBookmark(node.name, written);
+    update({ key, edits: {} });
+    setDone({ key, text });
+    changed();
+  }
+  async function write() {
+    const { key } = fields;
+    if (!(await mayReplace(key))) return;
+    const put = putOf(stored, edits, unixTime());
+    const sentences = [`Wrote “${brief(key)}” at ${node.name}.`];
+    if (stored && key !== opened) sentences.push(`“${brief(opened)}” still exists.`);
+    if (edits.ttl === undefined && put.expiry && "expiration_ttl" in put.expiry)
+      sentences.push(`It now expires in ${minTTL} s, because a write needs at least that TTL.`);
+    finish(key, sentences.join(" "), await writeValue(path, key, put));
+  }
+  async function remove() {
+    if (confirm(`Delete “${brief(opened)}” in every region?`))
+      finish(opened, `Deleted “${brief(opened)}” at ${node.name}.`, await deleteValue(path, opened));
+  }
+
+  function status() {
+    if (done?.key === opened && Object.keys(edits).length === 0) return done.text;
+    if (read?.hidden) return `${node.name} has a newer write, which the profile hides from reads.`;
+    if (read && !stored) return `${node.name} does not have this key.`;
+    return stored?.expiration ? `The key expires on ${new Date(1000 * stored.expiration).toLocaleString()}.` : "";
+  }
+  return (
+    <section ref={section} class="stack editor" aria-label="Key">
+      {isLoaded && (
+        <Form submit={() => readOnly || attempt(write)}>
+          <Input label="Name" value={fields.key} set={(key) => edit({ key })} required />
+          <Input label="TTL in seconds" value={fields.ttl} set={(ttl) => edit({ ttl })} />
+          {fields.value === undefined ? (
+            <WholeValue value={{ ...excerptOf(stored!.bytes), whole: stored!.bytes }} name={opened} />
+          ) : (
+            <Text label="Content" rows={4} value={fields.value} set={(value) => edit({ value })} readOnly={readOnly} />
+          )}
+          <Text
+            label="Metadata as JSON"
+            rows={1}
+            value={fields.metadata}
+            set={(metadata) => edit({ metadata })}
+            readOnly={readOnly}
+          />
+          {!readOnly && <button class="primary">Write key</button>}
+          {!readOnly && stored && (
+            <button type="button" onClick={() => attempt(remove)}>
+              Delete key
+            </button>
+          )}
+          <button type="button" onClick={() => goTo({ key: undefined })}>
+            Close the key
+          </button>
+        </Form>
+      )}
+      <Problem text={problem ?? error} />
+      <p class="note" role="status">
+        {status()}
+      </p>
+    </section>
+  );
+}
+
+interface TextProps {
+  label: string;
+  rows: number;
+  value: string;
+  set: (value: string) => void;
+  readOnly: boolean;
+}
+
+const Text = ({ label, set, ...attributes }: TextProps) => (
+  <label class="field full">
+    {label}
+    <textarea {...attributes} aria-label={label} spellcheck={false} onInput={(e) => set(e.currentTarget.value)} />
+  </label>
+);

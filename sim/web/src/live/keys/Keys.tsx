@@ -1,0 +1,124 @@
+// A browser of the namespaces and keys of one node.
+
+import { useLayoutEffect, useState } from "preact/hooks";
+import { Problem, Select } from "../../controls";
+import { useLoad } from "../../hooks";
+import { brief, get, isRunning, kv, type Key } from "../api";
+import { isReady, type Cluster } from "../cluster";
+import { KeyEditor } from "./KeyEditor";
+import { KeyList } from "./KeyList";
+import { NamespaceButtons, type Namespace } from "./NamespaceButtons";
+import { goTo, update, useKeysState } from "./state";
+import "./keys.css";
+
+/** How the titles begin that `hearsay chaos run` gives to its namespaces. */
+const experimentPrefix = "experiment-";
+
+interface Props {
+  cluster: Cluster;
+  /** The key on the map, and a function that chooses another. */
+  watched?: Key;
+  watch: (key: Key) => void;
+}
+
+export function Keys({ cluster, watched, watch }: Props) {
+  const state = useKeysState();
+  const ready = cluster.nodes.filter(isReady);
+  // An open key stays with its node even while that is down, or it would show the value of another.
+  const node = (state.key === undefined ? ready : cluster.nodes).find((n) => n.name === state.node) ?? ready.at(0);
+  const path = `${node?.admin}${kv}/namespaces`;
+  const [reloads, setReloads] = useState(0);
+  const reload = () => setReloads((n) => n + 1);
+
+  // Nothing is polled, because that would show in the request rate. An experiment creates and deletes namespaces.
+  const { experiment } = cluster;
+  const { value, error } = useLoad(
+    async () => ({
+      path,
+      reloads,
+      all: node ? (await get<{ result: Namespace[] }>(`${path}?order=title&per_page=1000`)).result : [],
+    }),
+    [path, node?.condition, reloads, experiment?.id, experiment?.run, experiment?.phase, experiment?.verdict],
+  );
+  const all = value?.all ?? [];
+  // A change to the namespace of a running experiment would disturb it. Earlier experiments may have left theirs.
+  const isInUse = ({ title }: Namespace) => isRunning(experiment) && title.startsWith(experimentPrefix);
+  const chosen = all.find((n) => n.title === state.namespace);
+  const namespace = state.key === undefined ? (chosen ?? all.find((n) => !isInUse(n)) ?? all.at(0)) : chosen;
+  const readOnly = namespace !== undefined && isInUse(namespace);
+  const title = namespace?.title ?? (state.key === undefined ? undefined : state.namespace);
+  useLayoutEffect(() => {
+    if (state.key) watch({ namespace: state.namespace!, key: state.key });
+  }, [state.namespace, state.key]);
+
+  function renamed(to: string) {
+    if (watched && watched.namespace === title) watch({ ...watched, namespace: to });
+    update({ namespace: to });
+  }
+
+  if (!node) return <p class="empty">No node is ready.</p>;
+  const names = [...new Set([...ready, node].map((n) => n.name))];
+  // The rest waits for the namespaces of this node, and after a change, because that may have deleted its own.
+  const replica = namespace &&
+    value?.path === path && {
+      node,
+      title: namespace.title,
+      path: `${path}/${namespace.id}`,
+      reloads: value.reloads,
+      bookmark: state.bookmarks[node.name],
+    };
+  return (
+    <>
+      <div class="row">
+        {names.length > 1 && (
+          <Select label="At node" options={names} value={node.name} set={(name) => goTo({ node: name })} />
+        )}
+        {title !== undefined && (
+          <Select
+            label="Namespace"
+            options={[...new Set([...all.map((n) => n.title), title])]}
+            value={title}
+            set={(other) => goTo({ namespace: other, key: undefined })}
+          />
+        )}
+        <NamespaceButtons
+          path={path}
+          namespace={readOnly || !replica ? undefined : namespace}
+          renamed={renamed}
+          changed={reload}
+        />
+      </div>
+      {readOnly && (
+        <p class="note">While an experiment runs, you can only read its namespace. A change would disturb it.</p>
+      )}
+      <Problem text={error} />
+      {value?.path === path && !namespace && title !== undefined && (
+        <p class="empty">
+          {node.name} has no namespace “{brief(title)}”.
+        </p>
+      )}
+      {replica && (
+        <div class="browser">
+          <KeyList
+            key={replica.title}
+            replica={replica}
+            opened={state.key}
+            open={(key) => goTo({ node: node.name, namespace: replica.title, key })}
+            reload={reload}
+            readOnly={readOnly}
+          />
+          {state.key !== undefined && (
+            <KeyEditor
+              key={replica.path}
+              replica={replica}
+              opened={state.key}
+              edits={state.edits}
+              changed={reload}
+              readOnly={readOnly}
+            />
+          )}
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,60 @@
+// Turns a stored value into the fields of a form, and the user's changes back into a write.
+
+import { excerptOf, isBinary, maxShown } from "../excerpt";
+import type { Put, Stored } from "../values";
+
+/** The shortest TTL that a write may have, in seconds. */
+export const minTTL = 60;
+
+export interface Fields {
+  key: string;
+  /** Is undefined if editing the value as text would damage it. */
+  value?: string;
+  metadata: string;
+  /** In seconds, or "" for a key that does not expire. */
+  ttl: string;
+}
+
+/** The fields that the user has changed. A write keeps the others exactly as they are stored. */
+export interface Edits extends Partial<Fields> {
+  /** That of the write which the user has begun to change. */
+  version?: string;
+}
+
+const textOf = (stored?: Stored) => (stored ? excerptOf(stored.bytes).begins : "");
+
+/** A textarea has only \n, so it can edit a text whose line breaks are all \n or all \r\n. */
+function isEditable({ bytes }: Stored): boolean {
+  const excerpt = excerptOf(bytes);
+  const isMixed = excerpt.begins.includes("\r") && /[\r\n]/.test(excerpt.begins.replaceAll("\r\n", ""));
+  return bytes.length <= maxShown && !isBinary(excerpt) && !isMixed;
+}
+
+/** `now` is a Unix time in seconds. */
+export function fieldsOf(key: string, stored: Stored | undefined, now: number): Fields {
+  return {
+    key,
+    value: !stored || isEditable(stored) ? textOf(stored).replaceAll("\r\n", "\n") : undefined,
+    metadata: stored?.metadata ?? "",
+    ttl: stored?.expiration ? String(Math.max(0, Math.ceil(stored.expiration - now))) : "",
+  };
+}
+
+function expiryOf(stored: Stored | undefined, ttl: string | undefined, now: number): Put["expiry"] {
+  if (ttl?.trim()) return { expiration_ttl: ttl.trim() };
+  if (ttl !== undefined || !stored?.expiration) return undefined;
+  const slack = 5; // seconds, for the request and for the difference of the clocks
+  return stored.expiration - now > minTTL + slack
+    ? { expiration: String(stored.expiration) }
+    : { expiration_ttl: String(minTTL) };
+}
+
+export function putOf(stored: Stored | undefined, edits: Edits, now: number): Put {
+  const lineBreak = textOf(stored).includes("\r\n") ? "\r\n" : "\n";
+  const value = edits.value?.replaceAll("\n", lineBreak) ?? stored?.bytes ?? "";
+  return {
+    value: new Blob([value]),
+    metadata: (edits.metadata ?? stored?.metadata)?.trim(),
+    expiry: expiryOf(stored, edits.ttl, now),
+  };
+}

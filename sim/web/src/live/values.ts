@@ -1,0 +1,77 @@
+// Reads and writes single values through the REST API of one node, as any client would.
+
+import { failureOf, request, succeeded } from "./api";
+
+/** The codes of the REST API for a key and for a namespace that does not exist. */
+const notFound = [10009, 10013];
+
+/** A value, with what the same write has stored beside it. */
+export interface Stored {
+  bytes: Uint8Array<ArrayBuffer>;
+  /** JSON, or "". It stays text, because JavaScript would round large numbers. */
+  metadata: string;
+  /** A Unix time in seconds. */
+  expiration?: number;
+}
+
+/** `namespace` is the path of a namespace at one node. */
+function pathOf(namespace: string, key: string): string {
+  // A browser would remove these from the path, and so ask for something else.
+  if (key === "." || key === "..") throw new Error(`a key cannot be named “${key}”.`);
+  return `${namespace}/values/${encodeURIComponent(key)}`;
+}
+
+export const withBookmark = (bookmark?: string): Record<string, string> =>
+  bookmark ? { "Hearsay-Bookmark": bookmark } : {};
+
+const fromBase64 = (text: string) => new TextDecoder().decode(Uint8Array.from(atob(text), (c) => c.charCodeAt(0)));
+
+/** Returns the value, unless the node has none. The error of a refused read has the code of the REST API as its cause. */
+export async function readValue(namespace: string, key: string, bookmark?: string) {
+  const response = await request(pathOf(namespace, key), {
+    headers: { "Hearsay-Metadata": "true", ...withBookmark(bookmark) },
+  });
+  const header = (name: string) => response.headers.get(name) ?? "";
+  let stored: Stored | undefined;
+  if (response.ok) {
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    const metadata = fromBase64(header("Hearsay-Metadata"));
+    stored = {
+      bytes,
+      metadata: metadata === "null" ? "" : metadata,
+      expiration: Number(header("Expiration")) || undefined,
+    };
+  } else {
+    const { code, message } = await failureOf(response);
+    if (!notFound.includes(code)) throw new Error(message, { cause: code });
+  }
+  return {
+    stored,
+    version: header("Hearsay-Version"),
+    staleness: parseFloat(header("Hearsay-Staleness")),
+    /** Whether the profile has returned an older write than the node has. */
+    hidden: header("Hearsay-Hidden") !== "",
+  };
+}
+
+export interface Put {
+  value: Blob;
+  metadata?: string;
+  expiry?: { expiration: string } | { expiration_ttl: string };
+}
+
+async function bookmarkOf(response: Promise<Response>) {
+  return (await succeeded(await response)).headers.get("Hearsay-Bookmark") ?? undefined;
+}
+
+/** Returns the bookmark of the write. */
+export function writeValue(namespace: string, key: string, { value, metadata, expiry }: Put) {
+  const body = new FormData();
+  body.set("value", value); // a form would change the line breaks of a string
+  if (metadata) body.set("metadata", metadata);
+  return bookmarkOf(request(`${pathOf(namespace, key)}?${new URLSearchParams(expiry)}`, { method: "PUT", body }));
+}
+
+/** Returns the bookmark of the deletion. */
+export const deleteValue = (namespace: string, key: string) =>
+  bookmarkOf(request(pathOf(namespace, key), { method: "DELETE" }));

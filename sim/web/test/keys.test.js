@@ -1,0 +1,177 @@
+// Tests the sheet Keys, with the values that applications store.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import test from "node:test";
+import { button, field, look, open, press, sees, select } from "./harness.js";
+import { answer, card, chaos, dev } from "./live.js";
+
+/** JavaScript would round it, so it is sent without its quotes. */
+const hugeNumber = "1152921504606846977";
+
+/** Starts a cluster with some keys in the namespace "notes", and opens the sheet. `stored` returns a key as us-east has it. */
+async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height: 800 } } = {}) {
+  const cluster = await dev(t, 2, 1, ...flags);
+  const all = `${cluster.regions[0].nodes[0].api}/client/v4/accounts/a/storage/kv/namespaces`;
+  async function send(method, url, body, level = "all") {
+    const headers = { "Content-Type": "application/json", "Hearsay-Write": level };
+    const response = await fetch(url, { method, headers, body: JSON.stringify(body).replace(`"${hugeNumber}"`, hugeNumber) });
+    assert(response.ok, await response.clone().text());
+    return (await response.json()).result;
+  }
+  const notes = `${all}/${(await send("POST", all, { title: "notes" })).id}`;
+  const put = (items, level) => send("PUT", `${notes}/bulk`, items, level);
+  await put(keys);
+  async function stored(key) {
+    const response = await fetch(`${notes}/values/${encodeURIComponent(key)}`, { headers: { "Hearsay-Metadata": "true" } });
+    const metadata = atob(response.headers.get("Hearsay-Metadata") ?? "");
+    return { value: Buffer.from(await response.arrayBuffer()), metadata, expiration: Number(response.headers.get("Expiration")) };
+  }
+  const page = await open(t, cluster.page, { viewport, expected: /status of 40[04]/ });
+  await press(page, "Keys");
+  return { cluster, page, sheet: card(page, "Keys"), put, stored };
+}
+
+const shows = (page, value) => page.waitForFunction((want) => document.querySelector(".editor textarea")?.value === want, value);
+
+async function writeKey(sheet, key) {
+  await press(sheet, "Write key");
+  await sees(sheet, `Wrote “${key}” at us-east-1.`);
+}
+
+test("a write changes only the fields that the user has changed", async (t) => {
+  const expiration = Math.floor(Date.now() / 1000) + 86400;
+  const json = '{\r\n"url": "https://example.com/a?b=c"\r\n}';
+  const metadata = `{"id":${hugeNumber}}`;
+  const { page, sheet, stored } = await openKeys(t, [
+    { key: "config/<b>?", value: json, metadata: { id: hugeNumber }, expiration },
+    { key: "session", value: "abc", expiration_ttl: 60 },
+    { key: "image", value: "iVBOR/8A", base64: true },
+  ]);
+
+  await press(sheet, "config/<b>?");
+  await shows(page, json.replaceAll("\r", ""));
+  await field(sheet, "Content").fill(json.replaceAll("\r", "").replace("b=c", "b=d"));
+  await look(page, "keys-json");
+  await writeKey(sheet, "config/<b>?");
+  assert.deepEqual(await stored("config/<b>?"), { value: Buffer.from(json.replace("b=c", "b=d")), metadata, expiration });
+
+  await press(sheet, "session");
+  await shows(page, "abc");
+  await field(sheet, "Content").fill("def");
+  await writeKey(sheet, "session");
+  await sees(sheet, "It now expires in 60 s");
+  await field(sheet, "TTL in seconds").fill("");
+  await writeKey(sheet, "session");
+  assert.deepEqual(await stored("session"), { value: Buffer.from("def"), metadata: "null", expiration: 0 });
+
+  await press(sheet, "image");
+  await sees(sheet, "The value has 6 bytes of binary data.");
+  await sees(sheet, "89 50 4e 47 ff 00");
+  const [download] = await Promise.all([page.waitForEvent("download"), sheet.getByRole("link", { name: "Download" }).click()]);
+  const image = Buffer.from("iVBOR/8A", "base64");
+  assert.deepEqual(await readFile(await download.path()), image);
+  await field(sheet, "Metadata as JSON").fill('{"type":"png"}');
+  await writeKey(sheet, "image");
+  assert.deepEqual(await stored("image"), { value: image, metadata: '{"type":"png"}', expiration: 0 });
+});
+
+test("nothing is overwritten or discarded without a question", async (t) => {
+  const { page, sheet, put, stored } = await openKeys(t, [
+    { key: "a", value: "first" },
+    { key: "b", value: "second" },
+  ]);
+  const value = async (key) => String((await stored(key)).value);
+  const pressWrite = () => press(sheet, "Write key");
+
+  await press(sheet, "a");
+  await field(sheet, "Content").fill("mine");
+  await field(sheet, "TTL in seconds").fill("5");
+  await pressWrite();
+  await sees(card(sheet, "Key"), /The request failed: .*at least 60/);
+  await page.keyboard.press("Escape");
+  await press(page, "Keys");
+  await shows(page, "mine");
+  assert.match(await answer(page, () => press(sheet, "b"), false), /^Discard/);
+  await field(sheet, "TTL in seconds").fill("");
+
+  await field(sheet, "Name").fill("b");
+  assert.match(await answer(page, pressWrite, false), /^“b” already exists at us-east-1, and has the value second\./);
+  await field(sheet, "Name").fill("a");
+  await put([{ key: "a", value: "theirs" }]);
+  assert.match(await answer(page, pressWrite, false), /^“a” has changed at us-east-1, and has the value theirs\./);
+  assert.deepEqual([await value("a"), await value("b")], ["theirs", "second"]);
+  await answer(page, pressWrite);
+  await sees(sheet, "Wrote “a”");
+
+  await press(sheet, "New key");
+  await shows(page, "");
+  await field(sheet, "Name").fill("a");
+  assert.match(await answer(page, pressWrite, false), /^“a” already exists/);
+  assert.equal(await value("a"), "mine");
+});
+
+test("the open key follows the chosen node", async (t) => {
+  const { cluster, page, sheet, put } = await openKeys(t, [{ key: "k", value: "old" }]);
+  await press(sheet, "k");
+  await shows(page, "old");
+  await chaos(cluster, "isolate", "eu-west", "--for", "1h");
+  await put(
+    [
+      { key: "k", value: "new" },
+      { key: "only here", value: "x" },
+    ],
+    "local",
+  );
+  await press(sheet, "List again");
+  await shows(page, "new");
+  await select(sheet, "At node", "eu-west-1");
+  await shows(page, "old");
+
+  await select(sheet, "At node", "us-east-1");
+  await press(sheet, "only here");
+  await select(sheet, "At node", "eu-west-1");
+  await sees(sheet, "eu-west-1 does not have this key.");
+});
+
+for (const viewport of [
+  { width: 1280, height: 800 },
+  { width: 360, height: 700 },
+]) {
+  test(`a long list has pages, and the editor opens in view at ${viewport.width} px`, async (t) => {
+    const names = [" lead", "lead", ...Array.from({ length: 40 }, (_, i) => `https://example.com/products/${10 + i}`)];
+    const large = "x".repeat(100_000);
+    const { page, sheet } = await openKeys(
+      t,
+      names.map((key) => ({ key, value: key === "lead" ? large : key })),
+      { viewport },
+    );
+    await press(sheet, "Next keys");
+    await press(sheet, "lead");
+    await sees(sheet, "The value has 100,000 bytes. These are the first 65,536.");
+    await press(sheet, "Previous keys");
+    await button(sheet, "␣lead").waitFor();
+    await press(sheet, names[30]);
+    await shows(page, names[30]);
+    const box = await button(sheet, "Write key").boundingBox();
+    const top = (await page.locator(".sheet:popover-open").boundingBox()).y;
+    assert(box.y > top && box.y + box.height < viewport.height, `the button is at ${box.y}`);
+    await look(page, `keys-${viewport.width}`);
+  });
+}
+
+test("a profile does not hide the user's own change", async (t) => {
+  const { page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { flags: ["--profile", "workers-kv"] });
+  await press(sheet, "New key");
+  await field(sheet, "Name").fill("fresh");
+  await field(sheet, "Content").fill("new");
+  await writeKey(sheet, "fresh");
+  await button(sheet, "fresh").waitFor();
+
+  await press(sheet, "k");
+  await shows(page, "old");
+  await answer(page, () => press(sheet, "Delete key"));
+  await sees(sheet, "Deleted “k” at us-east-1.");
+  await button(sheet, "k").waitFor({ state: "detached" });
+  await shows(page, "");
+});
