@@ -162,6 +162,7 @@ for (const viewport of [
 
 test("a profile does not hide the user's own change", async (t) => {
   const { page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { flags: ["--profile", "workers-kv"] });
+  const writableAgain = Date.now() + 1000; // the profile refuses a second write to a key within a second
   await press(sheet, "New key");
   await field(sheet, "Name").fill("fresh");
   await field(sheet, "Content").fill("new");
@@ -170,6 +171,7 @@ test("a profile does not hide the user's own change", async (t) => {
 
   await press(sheet, "k");
   await shows(page, "old");
+  await page.waitForFunction((time) => Date.now() > time, writableAgain);
   await answer(page, () => press(sheet, "Delete key"));
   await sees(sheet, "Deleted “k” at us-east-1.");
   await button(sheet, "k").waitFor({ state: "detached" });

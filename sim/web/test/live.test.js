@@ -553,7 +553,7 @@ test("under traffic through a partition, the page keeps the user's key, and coun
   const readKey = await title.innerText();
   await severalPolls();
   assert.equal(await title.innerText(), readKey);
-  assert.match(await card(page, "Read it").innerText(), /ap-northeast-1 returned 2:\d+/);
+  assert.match(await card(page, "Read it").innerText(), /ap-northeast-1 returned\s+2:\d+/);
   assert.equal(await page.locator(".outcome").getAttribute("aria-live"), "off", "a screen reader speaks every write");
 
   await write(page, "us-east", "mine");

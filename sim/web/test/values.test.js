@@ -72,7 +72,7 @@ test("a button ends only the fault that it names, and Faults lists all of them",
   await button(page, "Cut off eu-west").waitFor();
 
   await chaos(cluster, "crash", "eu-west", "--for", "1h");
-  const restart = () => press(onMap(page, "eu-west"), "Heal proc.crash on eu-west");
+  const restart = () => press(onMap(page, "eu-west"), "Restart eu-west-1 by healing proc.crash on eu-west");
   assert.equal(await answer(page, restart, false), "Heal proc.crash on eu-west?");
   await press(page, "Faults");
   const sheet = card(page, "Faults");

@@ -18,16 +18,16 @@ export const heal = (ids: string[]) => send("DELETE", `${faults}?${new URLSearch
 
 /**
  * Returns the action that heals those of `causes` that are exactly what `name` speaks of. A fault from the command line can
- * cover more, and ends only as a whole. If there are only such faults, the action names them instead, and asks first.
+ * cover more, and ends only as a whole. If there are only such faults, the action names them too, and asks first.
  */
 function healing(name: string, causes: Fault[], isExact: (fault: Fault) => boolean): Action {
   const exact = causes.filter(isExact);
   if (exact.length > 0) return { name, heals: true, run: () => heal(exact.map((f) => f.id)) };
-  const all = `Heal ${list(causes.map(describeFault))}`;
+  const all = list(causes.map(describeFault));
   return {
-    name: all,
+    name: `${name} by healing ${all}`,
     heals: true,
-    run: async () => causes.length > 0 && confirm(`${all}?`) && heal(causes.map((f) => f.id)),
+    run: async () => causes.length > 0 && confirm(`Heal ${all}?`) && heal(causes.map((f) => f.id)),
   };
 }
 

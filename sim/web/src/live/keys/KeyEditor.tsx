@@ -30,10 +30,15 @@ export function KeyEditor({
   changed,
   readOnly,
 }: Props) {
-  const { value: loaded, error } = useLoad(
-    async () => ({ opened, at: unixTime(), read: opened ? await readValue(path, opened, bookmark) : undefined }),
-    [opened, reloads],
-  );
+  const load = async (key: string, seen?: string) => ({
+    opened: key,
+    at: unixTime(),
+    read: key ? await readValue(path, key, seen) : undefined,
+  });
+  const { value: fetched, error } = useLoad(() => load(opened, bookmark), [opened, reloads]);
+  // After a write, the form must not return to the old value until the next reload, because an edit would build on it.
+  const [readBack, setReadBack] = useState<typeof fetched>();
+  const loaded = readBack && readBack.at > (fetched?.at ?? 0) ? readBack : fetched;
   const [attempt, problem] = useAttempt();
   const [done, setDone] = useState<{ key: string; text: string }>();
   const section = useRef<HTMLElement>(null);
@@ -56,8 +61,9 @@ export function KeyEditor({
       `${other}, and has the value ${describeEntry(holds)}. Replace that value, its metadata and its TTL?`,
     );
   }
-  function finish(key: string, text: string, written?: string) {
+  async function finish(key: string, text: string, written?: string) {
     keepBookmark(node.name, written);
+    setReadBack(await load(key, written).catch(() => undefined)); // the reload reports an error
     update({ key, edits: {} });
     setDone({ key, text });
     changed();
@@ -70,11 +76,11 @@ export function KeyEditor({
     if (stored && key !== opened) sentences.push(`“${brief(opened)}” still exists.`);
     if (edits.ttl === undefined && put.expiry && "expiration_ttl" in put.expiry)
       sentences.push(`It now expires in ${minTTL} s, because a write needs at least that TTL.`);
-    finish(key, sentences.join(" "), await writeValue(path, key, put));
+    await finish(key, sentences.join(" "), await writeValue(path, key, put));
   }
   async function remove() {
     if (confirm(`Delete “${brief(opened)}” in every region?`))
-      finish(opened, `Deleted “${brief(opened)}” at ${node.name}.`, await deleteValue(path, opened));
+      await finish(opened, `Deleted “${brief(opened)}” at ${node.name}.`, await deleteValue(path, opened));
   }
 
   function status() {
