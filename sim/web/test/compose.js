@@ -5,6 +5,8 @@ import test from "node:test";
 import { button, exec, field, hearsay, look, onMap, open, press, sees } from "./harness.js";
 
 const url = "http://127.0.0.1:8700";
+// When a container stops or starts, its network interface changes for a few seconds, and Chromium aborts the requests in flight.
+const unavailable = /status of 50[0234]|ERR_NETWORK_CHANGED/;
 const says = (page, text) => sees(page.locator("#state"), text);
 
 async function write(page, value, outcome) {
@@ -55,8 +57,7 @@ test("the tab Experiments runs a simulation, and a scenario on the containers", 
 });
 
 test("a stopped container is shown as down, and the page keeps working", async (t) => {
-  // Docker removes and adds the container's network interface, and Chromium then aborts the requests that are in flight.
-  const page = await open(t, url, { expected: /status of 50[023]|ERR_NETWORK_CHANGED/ });
+  const page = await open(t, url, { expected: unavailable });
   await exec("docker", ["compose", "stop", "us-east-1"]);
   await says(page, "us-east-1 is down");
   await write(page, "desk", "It is on 8 of 8 running nodes");
@@ -66,7 +67,7 @@ test("a stopped container is shown as down, and the page keeps working", async (
 });
 
 test("a paused container is shown as down, and the page keeps working", async (t) => {
-  const page = await open(t, url, { expected: /status of 50[0234]/ });
+  const page = await open(t, url, { expected: unavailable });
   await exec("docker", ["compose", "pause", "eu-west-1"]);
   try {
     await says(page, "eu-west-1 is down");
@@ -107,7 +108,7 @@ for (const [name, stop] of Object.entries(stops)) {
 }
 
 test("an experiment shows its name and its values, and a heal leaves it not checked", async (t) => {
-  const page = await open(t, url);
+  const page = await open(t, url, { expected: /ERR_NETWORK_CHANGED/ });
   const run = hearsay("chaos", "run", "sim/web/test/isolation.yaml", "--target", "dev", "--report", "none");
   const ended = assert.rejects(run, { code: 13, stdout: /Not checked: at .* healed the fault net.isolate on ap-northeast-1/ });
   const panel = page.getByRole("region", { name: "Experiment" });
