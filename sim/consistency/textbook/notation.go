@@ -19,6 +19,9 @@ const (
 // Initial is the Source of a read that returns the value with which its key starts.
 const Initial = -1
 
+// bottom is the sign of many papers for the value with which a key starts.
+const bottom = "⊥"
+
 // A History is what some clients did and saw.
 type History struct {
 	Clients    []string    `json:"clients"`
@@ -112,7 +115,7 @@ func (h *History) findSources() error {
 	for i := range h.Operations {
 		op := &h.Operations[i]
 		op.Source = h.firstWrite(op.Key, op.Value)
-		initial := op.Value == "0" || strings.EqualFold(op.Value, "nil")
+		initial := op.Value == "0" || op.Value == bottom || strings.EqualFold(op.Value, "nil")
 		switch {
 		case op.Write && initial:
 			return errorAt(op.line, op.From, "every key starts at %s, so write another value", op.Value)
@@ -157,6 +160,7 @@ func (s *scanner) operation() (op Operation, err error) {
 		}
 		return op, s.errorf("expected a write such as W(x)1, or a read such as R(x)1")
 	}
+	s.skipClientIndex()
 	if s.accept("(") {
 		op.Key, op.Value, err = s.arguments()
 	} else {
@@ -175,7 +179,30 @@ func (s *scanner) operation() (op Operation, err error) {
 	return op, nil
 }
 
-// arguments reads what follows the opening parenthesis of W(x)1, W(x)=1 or W(x,1).
+// skipClientIndex skips the 2 of W2(x)1, W_2(x)1 or W₂(x)1. The line already names the client.
+func (s *scanner) skipClientIndex() {
+	start := s.column
+	s.accept("_")
+	if s.take(unicode.IsNumber) == "" || !s.isAt("(") {
+		s.column = start
+	}
+}
+
+// skipArrow skips the sign between R(x) and its value, if there is one, and the spaces around it.
+func (s *scanner) skipArrow() {
+	start := s.column
+	s.take(unicode.IsSpace)
+	for _, arrow := range []string{"->", "–>", "→", "=>", "⇒", "<-", "←", ":=", "=", ":"} {
+		if s.isAt(arrow) {
+			s.column += utf8.RuneCountInString(arrow)
+			s.take(unicode.IsSpace)
+			return
+		}
+	}
+	s.column = start
+}
+
+// arguments reads what follows the opening parenthesis of W(x)1, W(x)=1, R(x)->1 or W(x,1).
 func (s *scanner) arguments() (key, value string, err error) {
 	key = s.word()
 	if key == "" {
@@ -186,12 +213,14 @@ func (s *scanner) arguments() (key, value string, err error) {
 	case valueInside:
 		s.take(unicode.IsSpace)
 	case s.accept(")"):
-		s.accept("=")
+		s.skipArrow()
 	default:
 		return "", "", s.errorf("expected a closing parenthesis, as in W(x)1")
 	}
 
-	value = s.word()
+	if value = s.word(); value == "" && s.accept(bottom) {
+		value = bottom
+	}
 	switch {
 	case value == "":
 		return "", "", s.errorf("expected a value, such as the 1 in W(x)1")
@@ -208,7 +237,9 @@ func (s *scanner) arguments() (key, value string, err error) {
 func (s *scanner) shortArguments() (key, value string, err error) {
 	start := s.column
 	key = s.take(unicode.IsLetter)
-	value = s.take(unicode.IsDigit)
+	if value = s.take(unicode.IsDigit); value == "" && s.accept(bottom) {
+		value = bottom
+	}
 	if utf8.RuneCountInString(key) != 1 || value == "" {
 		return "", "", errorAt(s.line, start, "expected an opening parenthesis as in W(x)1, or one letter and a number as in Wx1")
 	}
@@ -232,6 +263,9 @@ func (s *scanner) accept(characters string) bool {
 	s.column++
 	return true
 }
+
+// isAt reports whether the rest of the line begins with text.
+func (s *scanner) isAt(text string) bool { return strings.HasPrefix(string(s.text[s.column:]), text) }
 
 func (s *scanner) word() string {
 	return s.take(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsDigit(r) || r == '_' })

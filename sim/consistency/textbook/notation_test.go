@@ -28,11 +28,22 @@ func TestPastedText(t *testing.T) {
 }
 
 func TestNotations(t *testing.T) {
-	for _, spelling := range []string{"W(k)17", "W(k)=17", "W(k,17)", "W(k, 17)--", "Wk17", "|--Wk17--|", "|W(k)17|"} {
+	for _, spelling := range []string{
+		"W(k)17", "W(k)=17", "W(k,17)", "W(k, 17)--", "Wk17", "|--Wk17--|", "|W(k)17|",
+		"W1(k)17", "W₁(k)17", "w_12(k,17)", "W(k)->17--", "W(k) → 17", "W(k) = 17", "W(k):17", "W(k)←17",
+	} {
 		h := mustParse(t, "A: "+spelling+", R(k)17")
-		want := Operation{Write: true, Key: "k", Value: "17", Label: strings.Trim(spelling, "|-"), From: 3, To: 3 + len(spelling)}
+		want := Operation{Write: true, Key: "k", Value: "17", Label: strings.Trim(spelling, "|-"), From: 3, To: 3 + len([]rune(spelling))}
 		if len(h.Operations) != 2 || h.Operations[0] != want {
 			t.Errorf("%s: got %+v, want %+v and a read", spelling, h.Operations, want)
+		}
+	}
+}
+
+func TestSpellingsOfTheInitialValue(t *testing.T) {
+	for _, op := range mustParse(t, "A: R(x)0 R(x)NIL R(x)⊥ R2(x)->⊥ R(x,⊥) Rx⊥").Operations {
+		if op.Source != Initial {
+			t.Errorf("%s has the source %d, want the initial value", op.Label, op.Source)
 		}
 	}
 }
@@ -54,6 +65,8 @@ func TestMistakes(t *testing.T) {
 		"A: W(x,1":             "line 1, column 9: expected a closing",
 		"A: W(x)":              "line 1, column 8: expected a value",
 		"A: W(x)1R(x)1":        "line 1, column 9: put a space",
+		"A: W(x)⊥":             "line 1, column 4: every key starts at ⊥",
+		"A: R(x)->":            "line 1, column 10: expected a value",
 		"A: W(x)0":             "line 1, column 4: every key starts at 0",
 		"A: W(x)1\nB: W(x)1":   "line 2, column 4: 1 is written to x twice",
 		"A: W(x)1\nB: R(y)1":   "line 2, column 4: nobody writes 1 to y",
