@@ -3,6 +3,7 @@ name: CI
 on:
   push:
     branches: [main]
+    paths-ignore: [deploy/course/**] # a lecturer's own lessons
   pull_request:
 
 permissions:
