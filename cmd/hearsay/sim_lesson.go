@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -81,7 +82,7 @@ nodes with 'hearsay chaos run'.`,
 		if err := playLesson(cmd, l, request, *planFile); err != nil {
 			return err
 		}
-		return verifyLessons(cmd.ErrOrStderr(), l)
+		return verifyLesson(cmd.ErrOrStderr(), l)
 	}
 	return cmd
 }
@@ -99,16 +100,13 @@ func parseActions(texts []string) ([]play.Action, error) {
 	return actions, nil
 }
 
-// verifyLessons returns the mistakes in the lessons. If there are none, it writes their warnings to
-// log.
-func verifyLessons(log io.Writer, lessons ...*lesson.Lesson) error {
-	if err := lesson.Verify(lessons...); err != nil {
+// verifyLesson returns the mistakes in a lesson. If there are none, it writes its warnings to log.
+func verifyLesson(log io.Writer, l *lesson.Lesson) error {
+	if err := l.Verify(); err != nil {
 		return invalidLesson(err)
 	}
-	for _, l := range lessons {
-		for _, warning := range l.Warnings() {
-			fmt.Fprintln(log, "warning:", warning)
-		}
+	for _, warning := range l.Warnings() {
+		fmt.Fprintln(log, "warning:", warning)
 	}
 	return nil
 }
@@ -147,15 +145,31 @@ func builtInLesson(name string) (*lesson.Lesson, error) {
 
 // readLessonFile returns the text of the file that an argument names. It returns fs.ErrNotExist for
 // the name of a directory, so that one cannot hide the built-in lesson of that name.
-func readLessonFile(name string) ([]byte, error) {
+func readLessonFile(name string) lessonFile {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		return nil, fs.ErrNotExist
+		return lessonFile{name: name, err: fs.ErrNotExist}
 	}
-	return bounded.ReadText(name, scenario.MaxBytes)
+	text, err := bounded.ReadText(name, scenario.MaxBytes)
+	return lessonFile{name: name, text: text, err: err}
 }
 
-func readLesson(name string) (*lesson.Lesson, error) {
-	text, err := readLessonFile(name)
+// A lessonFile is the result of reading a file once.
+type lessonFile struct {
+	name string
+	text []byte
+	err  error
+}
+
+// version changes whenever the file does.
+func (f lessonFile) version() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, len(f.text), string(f.text), f.err)))
+}
+
+func readLesson(name string) (*lesson.Lesson, error) { return readLessonFile(name).compile() }
+
+// compile returns the lesson in f or, if there is no such file, the built-in lesson of that name.
+func (f lessonFile) compile() (*lesson.Lesson, error) {
+	name, err := f.name, f.err
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(name, "./"):
 		return builtInLesson(name)
@@ -164,7 +178,7 @@ func readLesson(name string) (*lesson.Lesson, error) {
 	case err != nil:
 		return nil, err
 	}
-	l, err := lesson.Compile(name, text)
+	l, err := lesson.Compile(name, f.text)
 	return l, invalidLesson(err)
 }
 

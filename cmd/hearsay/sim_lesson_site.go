@@ -33,6 +33,14 @@ agree with its answers. A mistake is reported with its file and line.`
 type selection struct {
 	names      []string // files, or names of built-in lessons
 	withCourse bool
+	verified   map[string]verifiedLesson // by name, so that only a changed file is played again
+}
+
+// A verifiedLesson is what has come of one version of a file.
+type verifiedLesson struct {
+	version string
+	lesson  *lesson.Lesson // nil if the file does not compile
+	err     error
 }
 
 func addSelection(cmd *cobra.Command) *selection {
@@ -42,28 +50,50 @@ func addSelection(cmd *cobra.Command) *selection {
 	return s
 }
 
-// compile compiles and verifies the lessons. Its error lists the mistakes in all files, and
-// warnings go to log.
-func (s *selection) compile(log io.Writer) (all []*lesson.Lesson, err error) {
-	if s.withCourse || len(s.names) == 0 {
+func (s *selection) read() (files []lessonFile) {
+	for _, name := range s.names {
+		files = append(files, readLessonFile(name))
+	}
+	return files
+}
+
+// compile compiles and verifies the lessons in files. Its error lists the mistakes in all of them,
+// and warnings go to log.
+func (s *selection) compile(log io.Writer, files []lessonFile) (all []*lesson.Lesson, err error) {
+	if s.withCourse || len(files) == 0 {
 		if all, err = builtInLessons(); err != nil {
 			return nil, err
 		}
 		all = slices.Clone(all)
 	}
 	var errs []error
-	for _, name := range s.names {
-		l, err := readLesson(name)
-		if err != nil {
-			errs = append(errs, err)
-			continue
+	for _, f := range files {
+		v := s.verify(log, f)
+		errs = append(errs, v.err)
+		if v.lesson != nil {
+			single := *v.lesson
+			single.Chapter = "" // the page would sort it into the course
+			all = append(all, &single)
 		}
-		single := *l
-		single.Chapter = "" // the page would sort it into the course
-		all = append(all, &single)
 	}
-	errs = append(errs, verifyLessons(log, all...))
+	errs = append(errs, invalidLesson(lesson.CheckNames(all)))
 	return all, errors.Join(errs...)
+}
+
+func (s *selection) verify(log io.Writer, f lessonFile) verifiedLesson {
+	v := s.verified[f.name]
+	if v.version == f.version() {
+		return v
+	}
+	v = verifiedLesson{version: f.version()}
+	if v.lesson, v.err = f.compile(); v.err == nil {
+		v.err = verifyLesson(log, v.lesson)
+	}
+	if s.verified == nil {
+		s.verified = map[string]verifiedLesson{}
+	}
+	s.verified[f.name] = v
+	return v
 }
 
 func newLessonInit() *cobra.Command {
@@ -188,10 +218,10 @@ type drafts struct {
 func (d *drafts) current() web.Draft {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	files := d.read()
 	hash := sha256.New()
-	for _, name := range d.names {
-		text, err := readLessonFile(name)
-		fmt.Fprintln(hash, len(text), string(text), err)
+	for _, f := range files {
+		fmt.Fprintln(hash, f.version())
 	}
 	version := fmt.Sprintf("%x", hash.Sum(nil))
 	if version == d.last.Version {
@@ -199,7 +229,7 @@ func (d *drafts) current() web.Draft {
 	}
 
 	d.last = web.Draft{Version: version}
-	all, err := d.compile(d.log)
+	all, err := d.compile(d.log, files)
 	if err == nil {
 		d.last.Lessons, err = lesson.Encode(all, d.course)
 	}
@@ -232,7 +262,7 @@ unless you add --overwrite. It never touches other files.`,
 			return usageError("%s needs --out DIRECTORY", cmd.CommandPath())
 		}
 		s.names = names
-		all, err := s.compile(cmd.ErrOrStderr())
+		all, err := s.compile(cmd.ErrOrStderr(), s.read())
 		if err != nil {
 			return err
 		}

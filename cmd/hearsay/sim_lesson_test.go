@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"maps"
 	"os/exec"
 	"path/filepath"
@@ -100,6 +101,30 @@ func TestDraftsFollowTheFile(t *testing.T) {
 	checkContains(t, string(fixed.Lessons), `"title":"My title"`)
 	if want := broken.Error + "\nCompiled 1 lesson.\n"; log.String() != want {
 		t.Errorf("the terminal shows %q, want %q", log.String(), want)
+	}
+}
+
+func TestSavingOneLessonPlaysOnlyThatOne(t *testing.T) {
+	dir := t.TempDir()
+	first, second := filepath.Join(dir, "first.yaml"), filepath.Join(dir, "second.yaml")
+	writeFile(t, first, lesson.Template)
+	d := &drafts{selection: selection{names: []string{first, second}}, course: []byte("[]"), log: io.Discard}
+	d.current()
+	played := d.verified[first].lesson
+
+	renamed := strings.Replace(lesson.Template, "name: the-exam-room", "name: other", 1)
+	for _, save := range []struct{ text, want string }{
+		{strings.Replace(renamed, "answer: 1", "answer: 0", 1), "but the run ends with"},
+		{lesson.Template, "already in use"},
+		{renamed, ""},
+	} {
+		writeFile(t, second, save.text)
+		if got := d.current().Error; !strings.Contains(got, save.want) || (got == "") != (save.want == "") {
+			t.Errorf("got the error %q, want %q", got, save.want)
+		}
+		if played == nil || d.verified[first].lesson != played {
+			t.Error("the unchanged lesson was played again")
+		}
 	}
 }
 

@@ -28,7 +28,7 @@ func compileAndVerify(text string) error {
 	if err != nil {
 		return err
 	}
-	return Verify(l)
+	return l.Verify()
 }
 
 // Whatever 'hearsay sim lesson init' writes is a valid lesson.
@@ -190,7 +190,7 @@ func TestWarnings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := Verify(l); err != nil {
+		if err := l.Verify(); err != nil {
 			t.Fatal(err)
 		}
 		return strings.Join(l.Warnings(), "\n")
@@ -270,7 +270,7 @@ func TestNamesAreUnique(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Verify(l, copied); !strings.HasPrefix(fmt.Sprint(err), "copy.yaml:2:1: name is") {
+	if err := CheckNames([]*Lesson{l, copied}); !strings.HasPrefix(fmt.Sprint(err), "copy.yaml:2:1: name is") {
 		t.Errorf("got %v, want an error about the name of the copy", err)
 	}
 }
@@ -352,6 +352,22 @@ func TestGuideIsComplete(t *testing.T) {
 	for _, word := range words {
 		if !regexp.MustCompile(`\b` + word + `\b`).MatchString(code) {
 			t.Errorf("the reference in docs/teaching.md lacks %s", word)
+		}
+	}
+}
+
+func TestOnlyAnEmptyLineBeginsAParagraph(t *testing.T) {
+	explanation := regexp.MustCompile(`(?m)^      explanation:.*\n(        .*\n|\n)*`)
+	for _, style := range []string{">-", ">", "|", "|-", "|+"} {
+		for _, lineEnd := range []string{"\n", "\r\n"} {
+			text := "      explanation: " + style + "\n        One\n        two. \n        \n\n        Three\n        four.\n\n"
+			l, err := Compile("mine.yaml", []byte(strings.ReplaceAll(explanation.ReplaceAllString(Template, text), "\n", lineEnd)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, want := l.Settings[0].Explanation, "One two.\nThree four."; got != want {
+				t.Errorf("%s with the line end %q gives %q, want %q", style, lineEnd, got, want)
+			}
 		}
 	}
 }

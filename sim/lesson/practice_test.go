@@ -98,6 +98,26 @@ func TestSeedsOfTasks(t *testing.T) {
 	}
 }
 
+// The hint counts these models, and the explanation says that Ken gets no page.
+func TestOnlyModelsThatRefuseKenSolveTheTaskOnStaleness(t *testing.T) {
+	l := find(t, "sandbox")
+	task := slices.IndexFunc(l.Tasks, func(task play.Task) bool { return task.ID == "limit" })
+	var solving []string
+	for _, s := range l.Settings {
+		r := mustPlay(t, l, play.Request{Seed: 1, Setting: s.ID})
+		if !r.Tasks[task].Won {
+			continue
+		}
+		solving = append(solving, s.ID)
+		if read := r.Operations[len(r.Operations)-1]; read.Outcome == "ok" {
+			t.Errorf("%s solves the task, although %s", s.ID, read.Text)
+		}
+	}
+	if want := []string{"bounded-staleness", "quorum", "primary"}; !slices.Equal(solving, want) {
+		t.Errorf("the task is solved by %q, want %q", solving, want)
+	}
+}
+
 func TestTasksSayWhatIsMissing(t *testing.T) {
 	l := find(t, "sandbox")
 	for _, c := range []struct {
@@ -107,6 +127,7 @@ func TestTasksSayWhatIsMissing(t *testing.T) {
 	}{
 		{"sessions", "read-your-writes", nil, "“Your reads never go back in time” is not guaranteed."},
 		{"sessions", "causal", []play.Action{{Do: "proc.crash", Node: 4}}, "“Every request is served” is violated."},
+		{"limit", "all", nil, "Ken reads the key “page” in São Paulo and gets “Ken’s”."},
 		{"sticky", "causal", nil, "“Every request is served” still holds."},
 		{"sticky", "causal", []play.Action{{Do: "proc.crash", Node: 4}}, "This task does not allow proc.crash, only get, list."},
 	} {

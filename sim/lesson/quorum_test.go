@@ -108,3 +108,36 @@ func TestBookmarkDoesNotDivertARequestFromItsQuorum(t *testing.T) {
 		t.Errorf("%s, want a quorum", op.Text)
 	}
 }
+
+func TestVotesHaveTheAnswersOfTheirNodes(t *testing.T) {
+	r := mustPlay(t, find(t, "enough-replicas"), play.Request{Seed: 1, Setting: "w3-r3"})
+	var got []string
+	for _, v := range r.Operations[2].Quorum.Votes {
+		got = append(got, v.Value)
+	}
+	if want := []string{"old", "old", "new"}; !slices.Equal(got, want) {
+		t.Errorf("Ken's votes have the values %q, want %q", got, want)
+	}
+}
+
+func TestAnActionDoesNotEndTheFaultsOfTheScene(t *testing.T) {
+	get := play.Action{Do: "get", At: 2900, Key: "page"}
+	r := mustPlay(t, find(t, "enough-replicas"), play.Request{Seed: 1, Setting: "w1-r5", Actions: []play.Action{get}})
+	if len(r.Faults) != 2 {
+		t.Fatalf("the run has %d faults, want two slow links", len(r.Faults))
+	}
+	for _, f := range r.Faults {
+		if f.At+*f.For < r.Duration || f.Ends != "" {
+			t.Errorf("%q ends at %v, in a run of %v", f.Text, f.At+*f.For, r.Duration)
+		}
+	}
+}
+
+// The page offers no list under quorums, but a learner can add one under another model and switch.
+func TestAListSaysThatItHasNoQuorum(t *testing.T) {
+	list := play.Action{Do: "list", At: 8000, Key: "page"}
+	r := mustPlay(t, find(t, "sandbox"), play.Request{Seed: 1, Setting: "quorum", Actions: []play.Action{list}})
+	if why := r.Operations[len(r.Operations)-1].Why; !strings.HasPrefix(why, "A list has no quorum, so it asks only Virginia.") {
+		t.Errorf("the list has the explanation %q", why)
+	}
+}

@@ -10,19 +10,25 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// Verify plays each lesson that is not built in, with the seed that the web UI starts with. It
-// returns an error if a run contradicts what its file claims, or if two lessons have the same name.
-// The error has the same form as that of Compile.
-func Verify(lessons ...*Lesson) error {
+// Verify plays a lesson that is not built in, with the seed that the web UI starts with. It returns
+// an error if a run contradicts what the file claims. The error has the same form as that of
+// Compile.
+func (l *Lesson) Verify() error {
+	c := &checker{source: l.source}
+	if l.File != "" {
+		c.verify(l)
+	}
+	return c.err()
+}
+
+// CheckNames returns such an error if two lessons have the same name.
+func CheckNames(lessons []*Lesson) error {
 	var errs []error
 	var ids []string
 	for _, l := range lessons {
 		c := &checker{source: l.source}
 		c.checkID("name", l.ID, ids)
 		ids = append(ids, l.ID)
-		if l.File != "" {
-			c.verify(l)
-		}
 		errs = append(errs, c.err())
 	}
 	return errors.Join(errs...)

@@ -2,8 +2,10 @@ package lesson
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"unicode"
 )
 
 func TestLessonsNameTheirConceptsAndTerms(t *testing.T) {
@@ -52,6 +54,23 @@ func TestLessonsUseTheWordsOfTheExam(t *testing.T) {
 	for _, l := range all(t) {
 		if found := informal.FindAllString(l.Text(), -1); found != nil {
 			t.Errorf("%s says %q; use write, node and replica", l.ID, found)
+		}
+	}
+}
+
+// "New, then old" above the question "Which page does Ken see?" would leave nothing to guess.
+func TestNoTitleNamesTheAnswer(t *testing.T) {
+	for _, l := range all(t) {
+		title := strings.FieldsFunc(strings.ToLower(l.Title), func(r rune) bool { return !unicode.IsLetter(r) })
+		for _, r := range l.runs() {
+			if r.question == nil {
+				continue
+			}
+			for _, outcome := range r.question.Choices[r.Answer].Outcomes {
+				if slices.Contains(title, strings.ToLower(outcome)) {
+					t.Errorf("the title %q has the answer to %q", l.Title, r.question.Text)
+				}
+			}
 		}
 	}
 }

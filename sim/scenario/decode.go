@@ -48,6 +48,25 @@ func (f Field) Text() string {
 	return f.Value.GetToken().Value
 }
 
+// Paragraphs returns the paragraphs of a text, which empty lines in the file separate. YAML joins
+// the lines of a paragraph by itself, except in a block that begins with a vertical bar.
+func (f Field) Paragraphs() (all []string) {
+	separator := "\n"
+	if block, ok := f.Value.(*ast.LiteralNode); ok && strings.HasPrefix(block.Start.Value, "|") {
+		separator = "\n\n"
+	}
+	var trimmed strings.Builder
+	for line := range strings.Lines(f.Text()) {
+		trimmed.WriteString(strings.TrimSpace(line) + "\n")
+	}
+	for paragraph := range strings.SplitSeq(trimmed.String(), separator) {
+		if paragraph = strings.TrimSpace(paragraph); paragraph != "" {
+			all = append(all, strings.ReplaceAll(paragraph, "\n", " "))
+		}
+	}
+	return all
+}
+
 // Errorf returns an error at the position of f.
 func (f Field) Errorf(format string, args ...any) *Error {
 	return errorAt(cmp.Or(f.Key, f.Value), format, args...)

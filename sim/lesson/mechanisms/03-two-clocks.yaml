@@ -81,8 +81,7 @@ lesson:
         The skew is 400 ms again, and Ann’s write is held up. Ben reads it in Virginia, but his reply goes to
         Frankfurt, which has only its own clock to go by. All replicas permanently agree on the earlier write.
 
-        In the textbook, every message advances a hybrid logical clock, and its receipt counts as an event. In hearsay,
-        only writes advance it, and a receipt is not counted, so the textbook would give a reply a higher counter.
+        A hybrid logical clock orders a write only after the writes that its node has received.
     - id: bookmark
       label: Ben has a bookmark
       variant: {scene: overtaken, model: causal}
@@ -132,4 +131,5 @@ lesson:
       - function: clock.HLC.Now
         note: >-
           This function stamped both writes. `c.last` is the latest timestamp that the node has seen, and `Next`
-          raises its counter. The wall clock is used only if it is further ahead.
+          raises its counter. The wall clock is used only if it is further ahead. Unlike the paper, hearsay counts only
+          writes as events, and not every message.

@@ -11,6 +11,9 @@ import (
 type Verdict struct {
 	Won  bool   `json:"won"`
 	Text string `json:"text"`
+	// Forbidden is the kind of an action that is against the rules. The web UI then replaces Text,
+	// because its buttons have other names for the kinds than a file.
+	Forbidden string `json:"forbidden,omitempty"`
 }
 
 // mark determines the correct answer to the question from what happened in the run, and the
@@ -25,10 +28,10 @@ func (r *recorder) mark(s *Setting, q Request) {
 	case r.lesson.Kind == "break":
 		r.out.Verdict = r.checkGame(q.Actions)
 	}
-	for _, task := range r.lesson.Tasks {
-		r.out.Tasks = append(r.out.Tasks, task.check(r.out.Guarantees, s, q.Actions))
-	}
 	r.addOutcome(r.outcome())
+	for _, task := range r.lesson.Tasks {
+		r.out.Tasks = append(r.out.Tasks, r.checkTask(&task, s, q.Actions))
+	}
 	r.out.Answer = -1
 	if question != nil {
 		r.out.Answer = slices.IndexFunc(question.Choices, r.out.Confirms)
@@ -62,7 +65,8 @@ func (r *recorder) checkGame(actions []Action) *Verdict {
 	breach := r.out.Breach(r.lesson.Anomaly)
 	for _, a := range actions {
 		if !slices.Contains(rules.Allowed, a.Do) {
-			return &Verdict{Text: fmt.Sprintf("The rules do not allow %s, only %s.", a.Do, strings.Join(rules.Allowed, ", "))}
+			text := fmt.Sprintf("The rules do not allow %s, only %s.", a.Do, strings.Join(rules.Allowed, ", "))
+			return &Verdict{Text: text, Forbidden: a.Do}
 		}
 	}
 	switch {

@@ -24,6 +24,8 @@ type Vote struct {
 	Node    int    `json:"node"`
 	Set     string `json:"set"`     // R if the node has told its value, and W if it has confirmed a write
 	Arrives Millis `json:"arrives"` // when the person has got the response
+	// Value is what the node has told, in the set R. It is empty if the node had nothing.
+	Value string `json:"value,omitempty"`
 }
 
 // A quorumMessage is a request or a response of an operation with a Quorum.
@@ -111,7 +113,11 @@ func (r *recorder) drawQuorum(op *Operation, result *actionResult) {
 			op.Journeys = append(op.Journeys, r.label(m))
 		}
 		if set != "" && m.IsResponse && counts {
-			op.Quorum.Votes = append(op.Quorum.Votes, Vote{Node: m.From, Set: set, Arrives: m.Arrives})
+			vote := Vote{Node: m.From, Set: set, Arrives: m.Arrives}
+			if m.Phase == sim.Query && m.Response.Live() {
+				vote.Value = r.value(r.writers[m.Response.Version])
+			}
+			op.Quorum.Votes = append(op.Quorum.Votes, vote)
 		}
 	}
 	sort.SliceStable(op.Quorum.Votes, func(i, j int) bool { return op.Quorum.Votes[i].Arrives < op.Quorum.Votes[j].Arrives })

@@ -19,15 +19,15 @@ script:
     - {after: 50ms, who: Ken, node: eu-central-1, do: get, key: page, when: {scene: main}}
     - {at: 20ms, who: Ken, node: eu-central-1, do: put, key: page, value: first, when: {scene: check}}
     - {after: 10ms, who: Ann, node: us-east-1, do: put, key: page, value: second, when: {scene: check}}
-    - {after: 60ms, who: Ann, node: us-east-1, do: get, key: page, when: {scene: check}}
+    - {after: 60ms, who: Ben, node: us-east-1, do: get, key: page, when: {scene: check}}
 faults:
   - {at: 0s, do: net.delay, link: "us-east-1 -> all", by: 250ms, only_replication: true, when: {scene: main}}
   - {at: 0s, do: clock.step, on: eu-central-1, by: 200ms, when: {scene: check}}
 
 lesson:
   kind: lesson
-  title: New, then old
-  concept: Overlap is not linearizability
+  title: The phone call
+  concept: Overlap and linearizability
   anomaly: linearizable
   question:
     text: Ben sees the new page. Which page does Ken see after that?
@@ -58,23 +58,23 @@ lesson:
   check:
     text: >-
       Readers still write back, and the links are fast, but Frankfurt’s clock is 200 ms ahead. Ken writes “first”
-      there. After that is acknowledged, Ann writes “second” in Virginia. What does she then read?
+      there. After that is acknowledged, Ann writes “second” in Virginia. What does Ben then read?
     choices:
       - {text: “first”, if: [first]}
       - {text: “second”, if: [second]}
     variant: {model: quorum-write-back, scene: check}
     answer: 0
     explanation: >-
-      The quorums overlap, but they go by timestamps. Virginia did not have Ken’s write yet, so it stamped Ann’s as
-      the older one, as in “Two clocks”. Ireland confirmed her write, because it already had a “newer” page.
+      Frankfurt’s fast clock stamped “first” with 220 ms. Virginia had not received it yet, and stamped “second” with
+      59 ms. Two nodes confirmed Ann’s write, but the later timestamp wins, as in “Two clocks”.
 
       A writer must therefore first read from R nodes, and use a timestamp above all that it finds. With this and the
       write-back, each key is linearizable. The algorithm is called ABD, after its authors.
   terms:
     - name: Overlap
       definition: >-
-        The property that every read quorum shares a node with every write quorum. It prevents stale reads, but says
-        nothing about a write that is still under way.
+        The property that every read quorum shares a node with every write quorum. A read then gets each acknowledged
+        write, or one with a later timestamp. That says nothing about a write that is still under way.
     - name: Write-back
       definition: >-
         The second round of a read, which ensures that a write quorum has the value before the read returns it. No
