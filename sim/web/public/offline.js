@@ -10,7 +10,11 @@ const store = async () => (await caches.open(registration.scope)).addAll(files.m
 
 addEventListener("install", (event) => event.waitUntil(store()));
 
+const own = [...files, "index.html"].map((name) => new URL(name, location).pathname);
+
 addEventListener("fetch", (event) => {
+  // Other sites may lie below this one's directory.
+  if (!own.includes(new URL(event.request.url).pathname)) return;
   const visit = event.request.mode === "navigate";
   event.respondWith(fetch(fresh(event.request)).catch(async () => (await caches.match(visit ? "./" : event.request)) ?? Response.error()));
   if (visit) event.waitUntil(store().catch(() => {})); // when offline, keep the previous copy

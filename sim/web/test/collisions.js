@@ -63,3 +63,20 @@ export function collisions(root) {
   }
   return [...found];
 }
+
+/** Returns a sentence for each label of a diagram that lies on the head of an arrow. It runs in the page too. */
+export function hiddenHeads(diagram) {
+  // The path of an arrow ends with its head, whose third point is the tip. Faint arrows have an opacity.
+  const heads = [...diagram.querySelectorAll(":is(.write, .news, .request, .response):not([opacity]) path[d$=z]")].map((path) => {
+    const numbers = path.getAttribute("d").match(/-?[\d.]+/g).map(Number);
+    return { x: (numbers[2] + numbers[4]) / 2, y: (numbers[3] + numbers[5]) / 2 };
+  });
+  if (heads.length === 0) return ["the diagram has no arrow"];
+  return [...diagram.querySelectorAll(".diagram-front text")].flatMap((text) => {
+    const plate = text.parentElement.matches(".carried, .stamp") && text.parentElement.querySelector("rect");
+    const { x, y, width, height } = (plate || text).getBBox();
+    const empty = plate ? 0 : 0.18 * height;
+    const covers = (p) => x < p.x && p.x < x + width && y + empty < p.y && p.y < y + height - empty;
+    return heads.some(covers) ? `"${text.textContent}" hides the head of an arrow` : [];
+  });
+}

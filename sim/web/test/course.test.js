@@ -250,7 +250,7 @@ const storageProblems = {
         throw new DOMException("Access is denied", "SecurityError");
       },
     }),
-  damaged: () => localStorage.setItem("hearsay.finished", "{"),
+  damaged: () => localStorage.setItem("hearsay.finished/some/directory", "{"),
 };
 
 for (const [problem, script] of Object.entries(storageProblems)) {

@@ -16,7 +16,7 @@ const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")
 function describe() {
   const textOf = (selector) => document.querySelector(selector)?.innerText.replace(/\s+/g, " ").trim();
   return {
-    address: location.hash,
+    address: location.hash.replace(/[?&]slide=.*/, ""),
     text: textOf("body"),
     caption: textOf(".started .caption .layers"),
     panel: document.querySelector(".panel")?.ariaLabel,
@@ -24,12 +24,15 @@ function describe() {
   };
 }
 
+const ready = (page) => page.locator("[aria-busy=true]").waitFor({ state: "detached" });
+
 /** Returns all slides of a lesson. A step of a run has the pixels of its picture. */
 async function present(t, id) {
   const page = await visit(t, `?present#${id}`, { viewport: { width: 1280, height: 720 } });
   await page.addStyleTag({ content: ".time-plot .now { display: none; }" }); // a cursor that moves is no news
   const slides = [];
-  while (page.url().includes(`#${id}`)) {
+  // At the end of the course, the address stays the same.
+  for (let address; page.url().includes(`#${id}`) && page.url() !== address; await ready(page)) {
     assert(slides.length < 100, `${id} does not end`);
     await idle(page);
     await page.locator(".panel .cost", { hasText: "…" }).waitFor({ state: "detached" });
@@ -40,6 +43,7 @@ async function present(t, id) {
     if (slide.caption !== undefined && !slide.panel) slide.picture = await page.locator(".view").screenshot();
     if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${slide.name}.png`) });
     slides.push(slide);
+    address = page.url();
     await page.keyboard.press("PageDown");
     await page.evaluate(() => new Promise(requestAnimationFrame));
   }

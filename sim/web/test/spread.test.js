@@ -114,7 +114,7 @@ async function inspect(base64) {
   await decoder.tracks.ready;
   const { frameCount, repetitionCount } = decoder.tracks.selectedTrack;
   const blue = [];
-  for (const frameIndex of [0, frameCount - 1]) {
+  for (const frameIndex of [1, 0]) {
     const { image } = await decoder.decode({ frameIndex });
     const pen = new OffscreenCanvas(image.displayWidth, image.displayHeight).getContext("2d");
     pen.drawImage(image, 0, 0);

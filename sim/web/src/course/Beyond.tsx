@@ -66,7 +66,8 @@ export function Beyond({ outline, heading, next }: PageProps) {
           </p>
           <p>
             A read may then ask none of the nodes that took the write, so R&nbsp;+&nbsp;W&nbsp;&gt;&nbsp;N no longer
-            prevents stale reads. hearsay has no such stand-ins, because every node is already a replica of every key.
+            makes the quorums overlap. hearsay has no such stand-ins, because every node is already a replica of every
+            key.
           </p>
         </Topic>
         <Topic title="Read repair and hinted handoff" source={sources.cassandra}>

@@ -3,6 +3,7 @@
 import { useEffect } from "preact/hooks";
 import type { Lesson } from "../engine";
 import { record } from "../learn/run";
+import { mode } from "../lecturer/mode";
 import { Value, WorldMap } from "../map/WorldMap";
 import type { Chapter, Outline } from "./outline";
 import { forgetProgress, useProgress } from "./progress";
@@ -10,7 +11,8 @@ import { forgetProgress, useProgress } from "./progress";
 export function Contents({ outline: { chapters, stops, complete } }: { outline: Outline }) {
   const finished = useProgress();
   const count = stops.filter((s) => finished.has(s.id)).length;
-  const upNext = stops.find((s) => !finished.has(s.id));
+  // Slides have one order, whatever has been shown before.
+  const upNext = mode === "present" ? stops[0] : stops.find((s) => !finished.has(s.id));
   const first = stops[0].lesson!;
   // A run that nobody watches makes the browser compile the engine while the learner reads. If it fails, the
   // lesson's own run fails too, and reports the error.
@@ -18,7 +20,7 @@ export function Contents({ outline: { chapters, stops, complete } }: { outline: 
 
   const begin = upNext && (
     <a class="button primary" href={`#${upNext.id}`}>
-      {count > 0 ? "Continue" : "Start"}: {upNext.title}
+      {count > 0 && mode !== "present" ? "Continue" : "Start"}: {upNext.title}
     </a>
   );
   return (

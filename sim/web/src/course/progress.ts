@@ -4,7 +4,8 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { recall, remember } from "../storage";
 
-const storageKey = "hearsay.finished";
+/** One host may serve several courses, so the key has the directory of this one. */
+const storageKey = `hearsay.finished${new URL(".", location.href).pathname.slice(0, -1)}`;
 const listeners = new Set<() => void>();
 let finished: ReadonlySet<string> = new Set(stored());
 

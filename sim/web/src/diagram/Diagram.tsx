@@ -7,7 +7,8 @@ import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { download, toSVG } from "./export";
 import { isCall, startOf, type Figure, type Item } from "./figure";
-import { fontFamily, itemAt, layOut, lookAhead, pointOn, type Layout, type Line } from "./layout";
+import { fontFamily, pointOn, type Layout, type Line } from "./geometry";
+import { itemAt, layOut, lookAhead } from "./layout";
 import {
   Breaks,
   colourOf,

@@ -1,7 +1,7 @@
 // Exports a diagram as an SVG file that depends on nothing else.
 
 import { render } from "preact";
-import { fontFamily, widthOf, type Layout } from "./layout";
+import { fontFamily, widthOf, type Layout } from "./geometry";
 import { Course, entriesOf, momentsOf, Names, shownAt, TimeAxis, type Legend } from "./shapes";
 
 /** A file is always dark on white, because it is meant for slides and papers. */

@@ -6,7 +6,10 @@ export type * from "./types";
 export type { Call };
 
 async function download(url: string | URL): Promise<Response> {
-  const response = await fetch(url, { cache: "no-cache" }); // a new version has the same file names
+  // A new version has the same file names.
+  const response = await fetch(url, { cache: "no-cache" }).catch((cause) => {
+    throw new Error(`${url} could not be loaded. Check your connection.`, { cause });
+  });
   if (!response.ok) throw new Error(`${url} could not be loaded: status ${response.status}.`);
   return response;
 }
@@ -47,22 +50,27 @@ const grace = 2000;
 
 function startWorker() {
   const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
-  const failed = new Promise<Result>(
-    (resolve) => (worker.onerror = () => resolve({ error: "The simulator could not be started." })),
-  );
+  const failed = new Promise<void>((resolve) => (worker.onerror = () => resolve()));
   return { worker, failed };
 }
 
 /** The simulator, running in a Web Worker. The download starts as soon as an Engine is created. */
 export class Engine {
-  private host = startWorker();
-  private readonly module: Promise<WebAssembly.Module>;
+  private host?: ReturnType<typeof startWorker> = startWorker();
+  private module?: Promise<WebAssembly.Module>;
   /** Settles when all runs that have been requested are over. */
   private queue: Promise<unknown> = Promise.resolve();
 
-  constructor(wasm: string | URL) {
-    this.module = compile(wasm);
-    this.module.catch(() => {}); // ask reports the error
+  constructor(private readonly wasm: string | URL) {
+    this.load().catch(() => {}); // ask reports the error
+  }
+
+  /** A failure is not kept, so the next call downloads the engine again. */
+  private load(): Promise<WebAssembly.Module> {
+    return (this.module ??= compile(this.wasm).catch((error) => {
+      this.module = undefined;
+      throw error;
+    }));
   }
 
   /**
@@ -70,7 +78,7 @@ export class Engine {
    * load. Once `signal` is aborted, the run is skipped or cut short, so that it does not hold up later ones.
    */
   ask(call: Call, signal?: AbortSignal): Promise<unknown> {
-    const value = this.queue.then(async () => this.run({ module: await this.module, call }, signal));
+    const value = this.queue.then(async () => this.run({ module: await this.load(), call }, signal));
     this.queue = value.then(
       () => {},
       () => {},
@@ -80,7 +88,7 @@ export class Engine {
 
   private async run(job: Job, signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted();
-    const { worker, failed } = this.host;
+    const { worker, failed } = (this.host ??= startWorker());
     const { port1, port2 } = new MessageChannel();
     const responded = new Promise<Result>((resolve) => (port1.onmessage = ({ data }) => resolve(data)));
     const abandoned = new Promise<void>((resolve) =>
@@ -91,8 +99,9 @@ export class Engine {
     port1.close();
     if (!result) {
       worker.terminate();
-      this.host = startWorker();
-      throw signal!.reason;
+      this.host = undefined;
+      signal?.throwIfAborted();
+      throw new Error("The simulator could not be started. Check your connection.");
     }
     if ("error" in result) throw new Error(result.error);
     return result.value;

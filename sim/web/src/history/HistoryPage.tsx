@@ -1,13 +1,15 @@
 // The page "Is this history possible?". Its address is #history?text=TEXT&model=NAME, where the model is the one whose proof is shown.
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Problem, Select } from "../controls";
 import { LessonLink, Onward, type PageProps } from "../course/navigation";
 import { historyPage, modelsPage } from "../course/outline";
 import { Reference } from "../course/Reference";
 import { useLoad } from "../hooks";
+import { setAddress } from "../learn/link";
 import { Choices, Fold, Verdict, verdictOf } from "../learn/parts";
 import { judge } from "../learn/run";
+import { lastSlide, requestedSlide, useDeck, useOnward, withSlide } from "../lecturer/deck";
 import { useAnnouncement } from "../status";
 import { examples, models } from "./content";
 import { Proof, summaryOf } from "./Proof";
@@ -24,7 +26,7 @@ const maxLength = 5000;
 interface State {
   text: string;
   guess?: number;
-  /** The model whose proof is shown, or -1. */
+  /** The model whose proof is shown, or -1. With `lastSlide`, it is the model that decides the question. */
   shown: number;
   /** The weakest model whose verdict has been revealed, or -1. */
   reached: number;
@@ -34,31 +36,24 @@ const stateOf = (text: string, shown = -1): State => ({ text: text.slice(0, maxL
 
 function readAddress(): State {
   const query = new URLSearchParams(location.hash.split("?")[1]);
+  if (requestedSlide() === lastSlide) return stateOf(query.get("text") ?? examples.at(-1)!.text, lastSlide);
   const shown = models.findIndex((m) => m.name === query.get("model"));
   return stateOf(query.get("text") ?? examples[0].text, shown);
 }
 
 function addressOf({ text, shown }: State): string {
   const query = new URLSearchParams({ text });
+  if (shown === lastSlide) return withSlide(`#${historyPage.id}?${query}`, lastSlide);
   if (shown >= 0) query.set("model", models[shown].name);
   return `#${historyPage.id}?${query}`;
 }
 
-function writeAddress(state: State, newEntry: boolean) {
-  try {
-    if (newEntry) history.pushState(null, "", addressOf(state));
-    else history.replaceState(null, "", addressOf(state));
-  } catch {
-    // Safari limits how often the address may change, which a held key can exceed.
-  }
-}
-
 export function HistoryPage({ outline, heading, next }: PageProps) {
   const [state, setState] = useState(readAddress);
-  const { text, guess, shown, reached } = state;
+  const { text, guess } = state;
   function update(to: State, { newEntry = false } = {}) {
     setState(to);
-    writeAddress(to, newEntry);
+    setAddress(addressOf(to), { newEntry });
   }
   const { value: judged, error } = useLoad(async (signal) => ({ text, ...(await judge(text, signal)) }), [text]);
 
@@ -67,6 +62,7 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   // Each model implies the next, so the refusals come first, and the first "yes" decides the rest.
   const answer = verdicts?.filter((v) => !v.allowed).length ?? models.length;
   const decisive = Math.min(answer, models.length - 1);
+  const [shown, reached] = state.shown === lastSlide ? [decisive, decisive] : [state.shown, state.reached];
   const solved = verdicts && reached >= decisive;
   const show = (model: number) => verdicts && update({ ...state, shown: model, reached: Math.max(reached, model) });
   // A guess that is too strong gets its refutation, and any other the proof of the answer.
@@ -81,7 +77,22 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   const following = examples[example ? examples.indexOf(example) + 1 : 0];
   useAnnouncement("page", example ? `Example ${examples.indexOf(example) + 1}: ${example.title}.` : "");
   // The browser's Back button returns to the user's own text.
-  const openExample = (text: string) => update(stateOf(text), { newEntry: !example });
+  const own = useRef<string>(undefined);
+  function openExample(other: string) {
+    if (!example) own.current = text;
+    update(stateOf(other), { newEntry: !example });
+  }
+  const ending = useOnward(".typed-history .primary", state);
+  function back() {
+    const previous = example && (examples[examples.indexOf(example) - 1]?.text ?? own.current);
+    if (ending.back()) return true;
+    if (shown >= 0) update(stateOf(text, shown - 1));
+    else if (previous === undefined) return false;
+    else update(stateOf(previous, lastSlide));
+    return true;
+  }
+  const isBusy = !verdicts && !error;
+  useDeck({ forward: () => isBusy || (!error && ending.forward()), back: () => isBusy || back() });
   function onward() {
     if (shown < decisive)
       return (
@@ -98,7 +109,7 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   }
 
   return (
-    <div class="typed-history" aria-busy={!verdicts && !error}>
+    <div class="typed-history" aria-busy={isBusy}>
       <div class="stack">
         {heading}
         <Editor text={text} error={error} set={(text) => update(stateOf(text))} openExample={openExample} />

@@ -2,8 +2,8 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
-import type { Action, Ask, Fault, Lesson } from "../engine";
-import { duration, plural } from "../format";
+import type { Action, Ask, Fault, Lesson, Verdict } from "../engine";
+import { duration, list, plural } from "../format";
 import { announce } from "../status";
 import { settingOf, type Recorded } from "./run";
 
@@ -27,6 +27,10 @@ const amounts: Partial<Record<Fault["do"], number>> = { "net.delay": 500, "clock
 const maxBranches = 5;
 
 const isAsk = (action: Action): action is Ask => ["get", "put", "delete", "list"].includes(action.do);
+
+/** Returns the text of a verdict, in which actions have the names of their buttons. */
+export const textOfVerdict = ({ text, forbidden }: Verdict, allowed: Action["do"][] = []) =>
+  forbidden ? `“${verbs[forbidden]}” is not allowed here, only ${list(allowed.map((a) => `“${verbs[a]}”`))}.` : text;
 
 function describe({ nodes, people }: Lesson, a: Action): string {
   if (isAsk(a))
@@ -166,7 +170,11 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
   const [key, setKey] = useState(lesson.keys[0]);
   const [value, setValue] = useState("hello");
   const [bookmark, setBookmark] = useState(false);
-  const offersBookmark = !["primary", "quorum", "quorum-write-back", "abd"].includes(settingOf({ lesson, request }).model);
+  const { model } = settingOf({ lesson, request });
+  const hasQuorums = ["quorum", "quorum-write-back", "abd"].includes(model);
+  const offersBookmark = !hasQuorums && model !== "primary";
+  // A list would ask a single node.
+  const kinds: Ask["do"][] = hasQuorums ? ["get", "delete"] : ["get", "list", "delete"];
   const ask = (kind: Ask["do"]) =>
     add({
       do: kind,
@@ -191,7 +199,7 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
       <Input label="Value" value={value} set={setValue} max={12} required />
       <div class="row full">
         <button class="primary">Write</button>
-        {(["get", "list", "delete"] as const).map((kind) => (
+        {kinds.map((kind) => (
           <button type="button" onClick={() => ask(kind)}>
             {verbs[kind]}
           </button>

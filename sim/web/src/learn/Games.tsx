@@ -1,8 +1,9 @@
 import { Onward } from "../course/navigation";
 import { plural } from "../format";
+import { useSteps } from "../lecturer/slides";
 import { useAnnouncement } from "../status";
 import { Log } from "./narration";
-import { Actions } from "./Actions";
+import { Actions, textOfVerdict } from "./Actions";
 import { Badges, Fold, Layout, Share, type ViewProps } from "./parts";
 import { isRecorded, useRun } from "./run";
 import { Stage } from "./Stage";
@@ -10,12 +11,14 @@ import { Stage } from "./Stage";
 /** The player places a few faults to break a guarantee. */
 export function BreakIt({ lesson, request, heading, next }: ViewProps) {
   const run = useRun(lesson, request, "pause");
+  useSteps(run);
   const rules = lesson.rules!;
   const verdict = run.watched && run.recording?.verdict;
   // The lists are compared by identity, because a player who finds the same faults has won.
   const success = run.request.actions === rules.solution ? "This is one solution." : "You won.";
   const headline = verdict && verdict.won ? success : "Not yet.";
-  useAnnouncement("result", verdict && !run.busy ? `${headline} ${verdict.text}` : "");
+  const reason = verdict && textOfVerdict(verdict, rules.allowed);
+  useAnnouncement("result", verdict && !run.busy ? `${headline} ${reason}` : "");
   return (
     <Layout
       run={run}
@@ -43,7 +46,7 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
             {verdict && (
               <div class="stack conclusion">
                 <p>
-                  <b class={verdict.won ? "good" : ""}>{headline}</b> {verdict.text}
+                  <b class={verdict.won ? "good" : ""}>{headline}</b> {reason}
                 </p>
                 {verdict.won && (
                   <>

@@ -17,6 +17,9 @@ import {
 } from "../course/outline";
 import { HistoryPage } from "../history/HistoryPage";
 import type { Loaded } from "../hooks";
+import { ScrolledDeck } from "../lecturer/deck";
+import { mode } from "../lecturer/mode";
+import { useNeighbours } from "../lecturer/Presenter";
 import { announce } from "../status";
 import { BreakIt } from "./Games";
 import { LessonView } from "./Lesson";
@@ -26,6 +29,7 @@ import { Sandbox } from "./Sandbox";
 
 const views = { lesson: LessonView, sandbox: Sandbox, break: BreakIt };
 const pages = {
+  [contentsPage.id]: Contents,
   [modelsPage.id]: Models,
   [historyPage.id]: HistoryPage,
   [glossaryPage.id]: Glossary,
@@ -48,13 +52,16 @@ export function Learn({
 }) {
   const request = fromHash(location.hash);
   const stop = outline && request && stopOf(outline, request.lesson);
+  useNeighbours(outline, stop);
+  const isText = stop && !stop.lesson && stop !== historyPage;
+  const deck = mode === "present" && isText && <ScrolledDeck />;
   useLayoutEffect(() => void startEngine(), []);
   useLayoutEffect(() => {
     if (!stop) return;
     document.title = `${stop === contentsPage ? "Eventual consistency" : stop.title} · hearsay`;
     if (followed) {
-      document.querySelector("h1")!.focus();
-      scrollTo(0, 0);
+      document.querySelector("h1")!.focus({ preventScroll: true });
+      if (!deck) scrollTo(0, 0);
       announce("page", stop.title); // Orca does not speak the new focus if the link that had it is gone
     }
     return () => void (document.title = "hearsay");
@@ -63,7 +70,8 @@ export function Learn({
   if (!outline)
     return (
       <p class="loading" role="status">
-        {error ? `The lessons did not load: ${error}` : "Loading …"}
+        {error ? `The lessons did not load: ${error} ` : "Loading …"}
+        {error && <button onClick={() => location.reload()}>Try again</button>}
       </p>
     );
   if (!stop)
@@ -72,7 +80,6 @@ export function Learn({
         This link is damaged, or comes from a different version. <a href={`#${contentsPage.id}`}>Go to the contents.</a>
       </p>
     );
-  if (stop === contentsPage) return <Contents outline={outline} />;
   const { stops } = outline;
   const common = {
     outline,
@@ -81,7 +88,12 @@ export function Learn({
   };
   if (!stop.lesson) {
     const Page = pages[stop.id];
-    return <Page {...common} />;
+    return (
+      <>
+        <Page {...common} />
+        {deck}
+      </>
+    );
   }
   const View = views[stop.lesson.kind];
   return <View lesson={stop.lesson} request={{ ...request, lesson: stop.id }} {...common} />;

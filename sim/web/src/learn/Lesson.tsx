@@ -4,37 +4,24 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { Copy } from "../controls";
-import { CrossReference, Onward } from "../course/navigation";
-import type { Outline } from "../course/outline";
-import type { Lesson, Recording } from "../engine";
-import { useLoad } from "../hooks";
+import { Onward } from "../course/navigation";
+import { slidesOf } from "../lecturer/commentary";
+import { requestedSlide } from "../lecturer/deck";
 import { mode } from "../lecturer/mode";
-import { conceptPanels, explanationPanels, fixPanel, glossaryPanels, Panels, type Panel } from "../lecturer/Panels";
+import { Panels } from "../lecturer/Panels";
+import { useSlides } from "../lecturer/slides";
 import { Story } from "../lecturer/Story";
 import { useAnnouncement } from "../status";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
-import { captionsOf, sentenceOf, stopsOf } from "./captions";
-import {
-  amount,
-  Badges,
-  Choices,
-  describeCosts,
-  Fold,
-  Layout,
-  Next,
-  Share,
-  Verdict,
-  verdictOf,
-  type ViewProps,
-} from "./parts";
-import { isRecorded, record, useRun, type Recorded } from "./run";
+import { captionsOf, sentenceOf } from "./captions";
+import { CostText, Drawback, Trial } from "./endings";
+import { partsOf, type Part } from "./order";
+import { Badges, Choices, describeCosts, Fold, Layout, Next, Share, Verdict, verdictOf, type ViewProps } from "./parts";
+import { isRecorded, useRun, type Recorded } from "./run";
 import { Citation, Code, showCode } from "./Source";
 import { Stage } from "./Stage";
-import { Comparison, Costs, Figures, FullComparison, Slider, useTried } from "./Vary";
-
-type Part = "opening" | "predict" | "fix" | "check";
+import { Comparison, Figures, Slider, useTried } from "./Vary";
 
 export function LessonView({ outline, lesson, request, heading, next }: ViewProps) {
   const [plain, fix] = lesson.settings;
@@ -42,11 +29,8 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
   const isAlternative = (id?: string) => lesson.settings.slice(1).some((s) => s.id === id);
   const fromStart = !request.setting && !request.check && !request.actions?.length;
   // A link to a question waits for the learner's guess, so that it does not give the answer away.
-  const run = useRun(
-    lesson,
-    fromStart ? { ...request, setting: opening?.id } : request,
-    isAlternative(request.setting) || request.actions?.length ? "play" : "wait",
-  );
+  const playsAtOnce = (isAlternative(request.setting) || request.actions?.length) && requestedSlide() === undefined;
+  const run = useRun(lesson, fromStart ? { ...request, setting: opening?.id } : request, playsAtOnce ? "play" : "wait");
   // The slider moves at once, while its run is still being recorded. It can also return to the first setting.
   const [slid, setSlid] = useState<number>();
   const current = Math.max(
@@ -66,6 +50,19 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
   const [skipped, setSkipped] = useState(part === "fix" || part === "check");
   // The lesson's texts no longer apply once the learner has added actions.
   const changed = Boolean(run.request.actions?.length);
+
+  const parts = partsOf(lesson);
+  const position = parts.findIndex((p) => p.part === part && (part !== "fix" || p.run.setting === run.request.setting));
+  const previous = position < 0 ? parts.find((p) => p.part === "predict") : parts[position - 1];
+  function retreat() {
+    setSlid(undefined);
+    run.load({ ...previous!.run, actions: [] }, "wait");
+  }
+  const slides = useMemo(
+    () => (mode === "present" ? slidesOf(run, { outline, part, tried }) : []),
+    [run.recording, part],
+  );
+  const shownSlide = useSlides(run, { slides, onward: ".conclusion .primary", retreat: previous && retreat });
 
   function choose(i: number) {
     setGuesses({ ...guesses, [part]: i });
@@ -223,7 +220,8 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
 
   function variation(figures: ComponentChildren) {
     const { id, explanation } = lesson.settings[current];
-    const untried = lesson.settings.findIndex((s, i) => i > current && !tried.has(s.id));
+    // Slides keep their order, also after the presenter has gone back.
+    const untried = lesson.settings.findIndex((s, i) => i > current && (mode === "present" || !tried.has(s.id)));
     return (
       <>
         <Explanation text={explanation} />
@@ -255,23 +253,21 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
   }
   const result = useMemo(spokenResult, [run.recording, run.busy, concluded, guess]);
   useAnnouncement("result", result);
-  const lastPart = lesson.check ? "check" : fix ? "fix" : "predict";
+  const lastPart = parts.at(-1)!.part;
   return (
     <Layout
       run={run}
       intro={
         <>
           {heading}
-          {(skipped || part === "opening" || part === "predict") && <Story text={lesson.story} />}
+          {(skipped || part === "opening" || part === "predict") && <Story text={lesson.story} {...shownSlide} />}
           {intros[part]}
         </>
       }
       stage={
         <>
           <Stage run={run} />
-          {mode === "present" && shown && !changed && !run.busy && (
-            <Commentary outline={outline} run={run} part={part} isLast={part === lastPart} tried={tried} />
-          )}
+          {mode === "present" && shown && <Panels {...shownSlide} />}
           {concluded && run.watched && !changed && (
             <button class="small to-conclusion" onClick={showConclusion}>
               To the explanation ↓
@@ -324,69 +320,6 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
   );
 }
 
-/**
- * Returns the part whose picture shows the concept. The first run of a topic with a fix shows a design that lacks the
- * concept, such as a counter that loses a like.
- */
-const partWithConcept = ({ topic, slider, settings }: Lesson): Part =>
-  topic && !slider && settings.length > 1 ? "fix" : "predict";
-
-interface CommentaryProps {
-  outline: Outline;
-  run: Recorded;
-  part: Part;
-  /** The lesson ends with this part. */
-  isLast: boolean;
-  tried: ReturnType<typeof useTried>;
-}
-
-/** Shows the texts of a part beside the picture of a slide: the fix before its run, and everything else after a run. */
-function Commentary({ outline, run, part, isLast, tried }: CommentaryProps) {
-  const { lesson } = run;
-  const { settings, slider, cost } = lesson;
-  const setting = settings.find((s) => s.id === run.request.setting) ?? settings[0];
-  const end = useMemo(() => stopsOf(run).at(-1)!, [run.recording]);
-  if (run.time < run.climax) {
-    if (part !== "fix" || slider || run.time > 0) return null;
-    return <Panels key="before" open panels={[fixPanel(lesson, setting)]} />;
-  }
-
-  const { explanation } = { opening: lesson.opening, predict: setting, fix: setting, check: lesson.check }[part]!;
-  const why = explanationPanels(explanation);
-  if (slider && part === "fix") {
-    const last = why.at(-1)!;
-    last.body = [last.body, <Costs costs={tried.get(setting.id) ?? []} />];
-  }
-  // The explanation describes the climax, so it comes before any later steps.
-  if (run.time < end) return run.time === run.climax ? <Panels key="climax" panels={why} /> : null;
-  const panels: Panel[] = end === run.climax ? why : [];
-  const isComplete = part !== "fix" || setting === settings.at(-1);
-  if (part === partWithConcept(lesson)) panels.push(...conceptPanels(lesson));
-  if (part === "fix" && isComplete && cost) {
-    const figures = slider ? <FullComparison run={run} tried={tried} /> : <Drawback run={run} />;
-    const text = <CostText outline={outline} cost={cost} />;
-    panels.push({ role: "The cost", body: [<p>{text}</p>, figures], wide: Boolean(slider) });
-  }
-  if (isLast && isComplete) {
-    panels.push(...glossaryPanels(lesson));
-    if (lesson.try) panels.push({ role: "Try it yourself", body: <Trial {...lesson.try} />, wide: true });
-  }
-  return <Panels key="after" panels={panels} />;
-}
-
-const CostText = ({ outline, cost }: { outline: Outline; cost: NonNullable<Lesson["cost"]> }) => (
-  <>
-    {cost.text} {cost.see && <CrossReference outline={outline} {...cost.see} />}
-  </>
-);
-
-const Trial = ({ text, commands }: NonNullable<Lesson["try"]>) => (
-  <>
-    <p>{text}</p>
-    <Copy label="Commands to try" text={commands.join("\n")} />
-  </>
-);
-
 /** Has a paragraph for each line of a text. The children begin the first one. */
 function Explanation({ text, children }: { text: string; children?: ComponentChildren }) {
   const paragraphs = text.split("\n").map((paragraph, i) => (
@@ -399,28 +332,3 @@ function Explanation({ text, children }: { text: string; children?: ComponentChi
 }
 
 const showConclusion = () => document.querySelector(".conclusion")!.scrollIntoView();
-
-/** Compares the cost of this run with that of the same run without the fix. */
-function Drawback({ run }: { run: Recorded }) {
-  const { id } = run.lesson.cost!;
-  const { value: without } = useLoad(() => record(run.lesson, { ...run.request, setting: undefined }), [run.request]);
-  const costOf = (r?: Recording) => r?.costs.find((p) => p.id === id);
-  const costs = { before: costOf(without), now: costOf(run.recording)! };
-  const most = Math.max(costs.before?.value ?? 0, costs.now.value) || 1;
-  return (
-    <figure>
-      <figcaption class="eyebrow">{costs.now.label}</figcaption>
-      <ul class="lanes cost">
-        {Object.entries(costs).map(([when, cost]) => (
-          <li>
-            <span>{when}</span>
-            <span class="lane">
-              <i style={{ width: `${(100 * (cost?.value ?? 0)) / most}%` }} />
-            </span>
-            <b>{cost ? amount(cost) : "…"}</b>
-          </li>
-        ))}
-      </ul>
-    </figure>
-  );
-}

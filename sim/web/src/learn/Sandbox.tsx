@@ -4,6 +4,7 @@ import { useMemo, useState } from "preact/hooks";
 import { Problem, Scroll } from "../controls";
 import type { Lesson, Request } from "../engine";
 import { useLoad } from "../hooks";
+import { useSteps } from "../lecturer/slides";
 import { useAnnouncement } from "../status";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
@@ -14,6 +15,7 @@ import { Tasks } from "./Tasks";
 
 export function Sandbox({ lesson, request, heading, next }: ViewProps) {
   const run = useRun(lesson, request, "pause");
+  useSteps(run);
   const setting = settingOf(run);
   // The comparison needs one run per model, so it is computed only while it is open.
   const [comparing, compare] = useState(false);

@@ -4,7 +4,9 @@ import { useRef, useState } from "preact/hooks";
 import { Onward } from "../course/navigation";
 import type { Stop } from "../course/outline";
 import { useFinish, useProgress } from "../course/progress";
+import type { Request } from "../engine";
 import { useAnnouncement } from "../status";
+import { textOfVerdict } from "./Actions";
 import { Fold } from "./parts";
 import type { Recorded } from "./run";
 
@@ -23,15 +25,21 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   useFinish(idOf(current), verdict.won);
   const success = revealed ? "This is one solution." : "Solved.";
   const state = verdict.won ? success : `Task ${current + 1} is not solved yet.`;
-  useAnnouncement("task", `${state} ${verdict.text}`);
+  const reason = [textOfVerdict(verdict, task.allowed), verdict.won && task.explanation].filter(Boolean).join(" ");
+  useAnnouncement("task", `${state} ${reason}`);
   const following = [...tasks.keys()]
     .map((i) => (current + 1 + i) % tasks.length)
     .find((i) => i !== current && isOpen(i));
 
-  // Each task starts from the untouched story, so that the solution of one cannot spoil the next.
+  // Each task has its own attempt, which starts from the untouched story, so that one solution cannot spoil the next.
+  const attempts = useRef<Partial<Request>[]>([]);
+  function keepAttempt() {
+    if (!revealed && !beginning.current) attempts.current[current] = run.wanted;
+  }
   async function begin(i: number) {
+    keepAttempt();
     beginning.current = true;
-    const loaded = await run.load({ setting: undefined, actions: [] }, "pause", Infinity);
+    const loaded = await run.load({ setting: undefined, actions: [], ...attempts.current[i] }, "pause", Infinity);
     beginning.current = false;
     if (!loaded) return;
     setCurrent(i);
@@ -40,6 +48,7 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   }
   function reveal() {
     if (beginning.current) return; // this is the solution of the task that is being left
+    keepAttempt();
     setRevealed(true);
     run.load({ actions: [], ...task.solution }, "pause", Infinity);
   }
@@ -69,10 +78,10 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
         </p>
         {verdict.won ? (
           <p>
-            <b class="good">{success}</b> {verdict.text}
+            <b class="good">{success}</b> {reason}
           </p>
         ) : (
-          <p class="note">Not yet. {verdict.text}</p>
+          <p class="note">Not yet. {reason}</p>
         )}
       </div>
       {verdict.won &&

@@ -118,12 +118,11 @@ export function captionsOf(run: Recorded): Line[] {
 }
 
 /**
- * Returns the times at which a presenter stops. In a lesson, those are the captions up to the climax. A run on the map
- * goes on from there until the replicas agree, unless a fault has to end first: its explanation needs it in the picture.
+ * Returns the times at which a presenter stops. Those are the captions up to the climax. A run on the map goes on from
+ * there until the replicas agree, unless a fault has to end first: its explanation needs it in the picture.
  */
 export function stopsOf(run: Recorded): number[] {
-  const { lesson, recording, pace, climax } = run;
-  if (lesson.kind !== "lesson") return pace.steps;
+  const { lesson, recording, climax } = run;
   const captions = captionsOf(run);
   const agreement = captions.findLast((c) => c.arrival?.agreed)?.at ?? 0;
   const healsFirst = recording.faults.some((f) => climax < f.at + f.for && f.at + f.for <= agreement);
@@ -131,5 +130,5 @@ export function stopsOf(run: Recorded): number[] {
   // The faults of time 0 are in the picture before the run begins.
   const beginsAtOnce = recording.operations.some((o) => o.invoked === 0);
   const steps = captions.filter((c) => !c.passing && c.at < end && (c.at > 0 || beginsAtOnce));
-  return [...steps.map((c) => c.at), end];
+  return [...new Set([...steps.map((c) => c.at), climax, end])].sort((a, b) => a - b);
 }

@@ -31,3 +31,13 @@ export function fromHash(hash: string): Request | undefined {
     return undefined;
   }
 }
+
+/** Changes the fragment of the address without restarting the view. With `newEntry`, the Back button undoes that. */
+export function setAddress(hash: string, { newEntry = false } = {}) {
+  try {
+    if (newEntry) history.pushState(null, "", hash);
+    else history.replaceState(null, "", hash);
+  } catch {
+    // Safari limits how often the address may change, which a held key can exceed.
+  }
+}

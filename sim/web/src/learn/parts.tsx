@@ -8,7 +8,6 @@ import type { GuaranteeResult, Lesson, Cost, Question, Request } from "../engine
 import { duration } from "../format";
 import { Download, Snippet } from "../lecturer/Embed";
 import { addressOf, isStacked, mayAttract } from "../lecturer/mode";
-import { usePresented } from "../lecturer/Presenter";
 import { addPlaces } from "../map/places";
 import { announce } from "../status";
 import type { Recorded, Run } from "./run";
@@ -30,7 +29,6 @@ export function Layout({
   more,
 }: { run: Run } & Record<"intro" | "stage" | "result" | "more", ComponentChildren>) {
   useMemo(() => addPlaces(run.lesson.regions), [run.lesson]);
-  usePresented(run);
   return (
     <div class={`learn ${run.lesson.kind} ${run.started ? "started" : ""}`} aria-busy={run.busy}>
       <div class="column">
@@ -48,10 +46,28 @@ export function Layout({
               run.error ?? `You found a bug in hearsay. Please report it with this link. ${run.recording!.violation}`
             }
           />
-          {!run.recording && <a href={`#${run.lesson.id}`}>Start again</a>}
+          {!run.recording && <Retry lesson={run.lesson} />}
         </div>
       )}
     </div>
+  );
+}
+
+/** Restarts the view, as following a link does. */
+const restart = () => dispatchEvent(new HashChangeEvent("hashchange"));
+
+/** Offers the same run again, in case a download has failed, and the lesson's start, in case the link is at fault. */
+function Retry({ lesson }: { lesson: Lesson }) {
+  const start = `#${lesson.id}`;
+  return (
+    <p class="row">
+      <button class="small" onClick={restart}>
+        Try again
+      </button>
+      <a href={start} onClick={() => location.hash === start && restart()}>
+        Start again
+      </a>
+    </p>
   );
 }
 
@@ -89,7 +105,7 @@ export function Next({
 /** A question of more letters than this is smaller on a slide. */
 const longQuestion = 70;
 
-/** A multiple-choice question. Once `answer` is set, it marks the correct choice. */
+/** A multiple-choice question. The guess can be changed until `answer` is set, which marks the correct choice. */
 export function Choices({
   question,
   guess,
@@ -101,7 +117,7 @@ export function Choices({
   answer?: number;
   choose: (i: number) => void;
 }) {
-  const open = guess === undefined && answer === undefined;
+  const open = answer === undefined;
   function mark(i: number) {
     if (answer === undefined) return "";
     if (i === answer) return "right";

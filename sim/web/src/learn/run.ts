@@ -5,7 +5,7 @@ import { Engine, type Call, type Judgement, type Lesson, type Recording, type Re
 import { has, reducedMotion } from "../features";
 import { messageOf } from "../format";
 import { useFrames } from "../hooks";
-import { toHash } from "./link";
+import { setAddress, toHash } from "./link";
 import { paceOf, type Pace } from "./pace";
 
 let engine: Engine | undefined;
@@ -135,7 +135,8 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
         busy: false,
       };
       set(moved(fresh, begin === "play" && reducedMotion() ? Infinity : from, begin === "play"));
-      if (changed) history.replaceState(null, "", toHash(request));
+      const dropsAction = state.request.actions?.some((a) => !request.actions?.includes(a));
+      if (changed) setAddress(toHash(request), { newEntry: dropsAction });
       return true;
     } catch (e) {
       if (!signal.aborted) set((s) => ({ ...s, busy: false, wanted: s.request, error: messageOf(e) }));
@@ -167,9 +168,14 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
     protocol,
     setProtocol,
     seek: (time: number) => set((s) => moved(s, time, false)),
+    /** Shows the run as it is when playback first reaches a time. A negative time stands for the wait for a guess. */
+    jump: (time: number) => set((s) => moved({ ...s, started: time >= 0, watched: false }, Math.max(0, time), false)),
     /** Plays up to a time. It jumps there if the run is playing already, or if the user prefers reduced motion. */
     advance: (time: number) =>
-      set((s) => (s.playing || reducedMotion() ? moved(s, time, false) : moved(s, s.time, true, time))),
+      set((s) => ({
+        ...(s.playing || reducedMotion() ? moved(s, time, false) : moved(s, s.time, true, time)),
+        started: true,
+      })),
     toggle: () => set((s) => moved(s, s.time < s.recording!.duration ? s.time : 0, !s.playing)),
   };
 }

@@ -1,9 +1,10 @@
 // The text beside the picture of a slide. A run is followed by a few panels, which are shown one after another.
 
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import type { Lesson, Setting } from "../engine";
 import { Fit } from "../learn/Fit";
+import type { Shown } from "./slides";
 
 /** A panel has room for about this many letters. */
 const room = 430;
@@ -17,21 +18,17 @@ export interface Panel {
   wide?: boolean;
 }
 
-/** Shows no panel at first, so that the last step of the run has a slide of its own. With `open`, it begins with the first. */
-export function Panels({ panels, open }: { panels: Panel[]; open?: boolean }) {
-  const first = open ? 0 : -1;
-  const [current, setCurrent] = useState(first);
-  const panel: Panel | undefined = panels[current];
+export function Panels({ panel, previous, next }: Shown) {
   useLayoutEffect(() => {
     const refit = () => void dispatchEvent(new Event("resize")); // the scene has more or less room now
     refit();
     return refit;
-  }, [current]);
+  }, [panel]);
   return (
     <div class="panels" aria-live="polite">
       {panel && (
-        <section key={current} class={panel.wide ? "panel wide" : "panel"} aria-label={panel.role}>
-          <Fit class="panel-text" subject={current}>
+        <section key={panel} class={panel.wide ? "panel wide" : "panel"} aria-label={panel.role}>
+          <Fit class="panel-text" subject={panel}>
             <div>
               <p class="role">{panel.role}</p>
               {panel.title && <h2>{panel.title}</h2>}
@@ -40,13 +37,13 @@ export function Panels({ panels, open }: { panels: Panel[]; open?: boolean }) {
           </Fit>
         </section>
       )}
-      {current > first && (
-        <button class="small previous" aria-label="Previous text" onClick={() => setCurrent(current - 1)}>
+      {previous && (
+        <button class="small previous" aria-label="Previous text" onClick={previous}>
           ←
         </button>
       )}
-      {current < panels.length - 1 && (
-        <button class="small next" aria-label="Next text" onClick={() => setCurrent(current + 1)}>
+      {next && (
+        <button class="small next" aria-label="Next text" onClick={next}>
           →
         </button>
       )}

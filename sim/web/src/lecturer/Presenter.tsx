@@ -1,89 +1,55 @@
 // Presenter mode. Two keys lead through a whole course, because a clicker sends only Page Down and Page Up.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { reducedMotion } from "../features";
-import { stopsOf } from "../learn/captions";
-import { isRecorded, type Run } from "../learn/run";
+import { contentsPage, type Outline, type Stop } from "../course/outline";
+import { toHash } from "../learn/link";
+import { partsOf } from "../learn/order";
+import type { Run } from "../learn/run";
+import { lastSlide, shownDeck, withSlide } from "./deck";
 import { switchTo } from "./mode";
 
-/** The run on the screen, if there is one. */
-let run: Run | undefined;
+let neighbours: { previous?: Stop; next?: Stop } = {};
 
-/** Lets the presenter's keys control a run while the calling component is shown. */
-export function usePresented(shown: Run) {
+/** Tells the presenter's keys where in the course the shown page is. */
+export function useNeighbours(outline?: Outline, stop?: Stop) {
   useLayoutEffect(() => {
-    run = shown;
-    return () => void (run = undefined);
-  });
+    if (!outline || !stop) return;
+    const pages = outline.stops.length > 1 ? [contentsPage, ...outline.stops] : outline.stops;
+    const i = pages.indexOf(stop);
+    neighbours = { previous: pages[i - 1], next: pages[i + 1] };
+    return () => void (neighbours = {});
+  }, [outline, stop]);
 }
-
-/** The addresses of the parts that `forward` has left, so that `back` can return to them. */
-const trail: string[] = [];
-const maxTrail = 100;
-
-function clickIfShown(button?: HTMLElement | null): boolean {
-  if (!button?.getClientRects().length) return false;
-  button.click();
-  return true;
-}
-
-/** Moves to another sentence of the story or to another panel, and reports whether there is one. */
-const turnText = (direction: "next" | "previous") =>
-  [...document.querySelectorAll<HTMLElement>(`:is(.telling, .panels) > .${direction}`)].some(clickIfShown);
 
 function forward() {
-  if (turnText("next") || run?.busy) return;
-  if (run && isRecorded(run)) {
-    const { time, advance } = run;
-    const stops = stopsOf(run);
-    if (!run.started) return void run.load({}, "pause").then((loaded) => loaded && advance(stops[0]));
-    const stop = stops.find((t) => t > time);
-    if (stop !== undefined) return advance(stop);
-  }
-  const next = onward();
-  if (!next || scrollTowards(next)) return;
-  trail.push(location.hash);
-  if (trail.length > maxTrail) trail.shift();
-  next.click();
+  const { next } = neighbours;
+  if (!shownDeck()?.forward() && next) location.hash = next.id;
 }
-
-/**
- * Scrolls up to a screenful towards an element, so that no text before it is skipped. It returns false if the
- * element is already in view.
- */
-function scrollTowards(element: Element): boolean {
-  const column = element.closest(".column");
-  const scroller = column && column.scrollHeight > column.clientHeight ? column : document.documentElement;
-  const hidden =
-    element.getBoundingClientRect().bottom - document.querySelector(".presenter")!.getBoundingClientRect().top;
-  if (hidden <= 0 || scroller.scrollTop + scroller.clientHeight >= scroller.scrollHeight - 1) return false;
-  const margin = 20; // px
-  scroller.scrollBy({
-    top: Math.min(hidden + margin, 0.7 * innerHeight),
-    behavior: reducedMotion() ? "instant" : "smooth",
-  });
-  return true;
-}
-
-/** Returns the button or link that leads to the next part. */
-const onward = () => document.querySelector<HTMLElement>(run ? ".conclusion .primary" : "main .primary");
 
 function back() {
-  if (turnText("previous")) return;
-  if (run && isRecorded(run) && run.started) {
-    const { time } = run;
-    const stop = stopsOf(run).findLast((t) => t < time);
-    const hasQuestion = document.querySelector(".lesson .choices");
-    if (stop === undefined && hasQuestion) return void run.load({}, "wait");
-    if (time > 0) return run.seek(stop ?? 0);
-  }
-  // A click that led nowhere has recorded the current address.
-  while (trail.at(-1) === location.hash) trail.pop();
-  if (trail.length > 0) location.hash = trail.pop()!;
+  const { previous } = neighbours;
+  if (shownDeck()?.back() || !previous) return;
+  const { id, lesson } = previous;
+  const lastPart = lesson?.kind === "lesson" ? toHash({ lesson: id, seed: 1, ...partsOf(lesson).at(-1)!.run }) : `#${id}`;
+  location.hash = withSlide(lastPart, lastSlide);
+}
+
+function guess(key: string) {
+  const choice = document.querySelectorAll<HTMLElement>(".choices button")[Number(key) - 1];
+  if (choice?.getClientRects().length) choice.click();
+}
+
+function toggle() {
+  const run = shownDeck()?.run;
+  if (run?.started) run.toggle();
+  else if (run?.recording) run.load({}, "play");
 }
 
 /** Runs an action on the run once it has started. */
-const whenStarted = (action: (run: Run) => void) => () => run?.started && action(run);
+const whenStarted = (action: (run: Run) => void) => () => {
+  const run = shownDeck()?.run;
+  if (run?.started) action(run);
+};
 
 function toggleFullScreen() {
   const change = document.fullscreenElement
@@ -114,26 +80,26 @@ export function Presenter() {
     {
       keys: ["PageDown", "ArrowRight"],
       names: ["Page Down", "→"],
-      text: "Next step, and then the next part",
+      text: "Next slide",
       act: forward,
     },
     {
       keys: ["PageUp", "ArrowLeft"],
       names: ["Page Up", "←"],
-      text: "Previous step, and then the previous part",
+      text: "Previous slide",
       act: back,
     },
     {
       keys: [..."123456789"],
       names: ["1", "2", "…"],
       text: "Enter the guess of the class",
-      act: (key) => clickIfShown(document.querySelectorAll<HTMLElement>(".choices button")[Number(key) - 1]),
+      act: guess,
     },
     {
       keys: [" ", "k"],
       names: ["Space", "K"],
       text: "Play or pause",
-      act: () => (run?.started ? run.toggle() : run?.recording && run.load({}, "play")),
+      act: toggle,
     },
     { keys: ["Home"], names: ["Home"], text: "To the start of the run", act: whenStarted((run) => run.seek(0)) },
     { keys: ["End"], names: ["End"], text: "To the end of the run", act: whenStarted((run) => run.seek(Infinity)) },

@@ -23,7 +23,7 @@ export interface Film {
   frames: { elapsed: string; scenes: Scene[] }[];
 }
 
-/** The time of a frame in ms, and of the last one. */
+/** The time of a frame in ms, and of the result. */
 const frameLength = 200;
 const rest = 2500;
 const colours = 64;
@@ -38,7 +38,7 @@ const boldFont = `600 ${font}`;
 function gridOf(maps: number): { columns: number; mapWidth: number } {
   if (maps === 1) return { columns: 1, mapWidth: 1000 };
   if (maps === 2 || maps === 4) return { columns: 2, mapWidth: 600 };
-  return maps <= 9 ? { columns: 3, mapWidth: 420 } : { columns: 4, mapWidth: 340 };
+  return maps <= 6 ? { columns: 3, mapWidth: 420 } : { columns: 4, mapWidth: 340 };
 }
 
 function wrap(pen: CanvasRenderingContext2D, text: string, width: number): string[] {
@@ -132,13 +132,14 @@ export async function record({ maps, legend, frames }: Film, onProgress: (share:
   }
 
   const encoder = new Encoder({ width, height, maxColors: colours });
-  for (const [i, { elapsed, scenes }] of frames.entries()) {
+  // The loop begins with the result, because a PDF or a handout of the slides shows only the first frame.
+  for (const [i, { elapsed, scenes }] of [frames.at(-1)!, ...frames.slice(0, -1)].entries()) {
     pen.fillStyle = colour("card");
     pen.fillRect(0, 0, width, height);
     write(elapsed, padding, padding, "ink", boldFont);
     drawLegend(padding + lineHeight + 2);
     scenes.forEach((scene, map) => drawScene(map, scene));
-    await encoder.encode({ data: pen.getImageData(0, 0, width, height).data, delay: i < frames.length - 1 ? frameLength : rest });
+    await encoder.encode({ data: pen.getImageData(0, 0, width, height).data, delay: i > 0 ? frameLength : rest });
     onProgress((i + 1) / frames.length);
     await new Promise((resolve) => setTimeout(resolve)); // lets the page show the progress
   }

@@ -1,0 +1,99 @@
+// Presents the whole course with Page Down, and returns with Page Up.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import test from "node:test";
+import { button, sees, settled, visit } from "./harness.js";
+
+const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")));
+const projector = { viewport: { width: 1280, height: 720 } };
+
+/** Returns what the class sees. It runs in the page. */
+function describe() {
+  const main = document.querySelector("main");
+  document.querySelector("#status").style.display = "none"; // it is only spoken
+  return {
+    page: location.hash.slice(1).split("?")[0],
+    text: main.innerText.replace(/\s+/g, " ").trim(),
+    time: main.querySelector("input[aria-label=Time]")?.ariaValueText,
+    scrolled: Math.round(scrollY),
+  };
+}
+
+/** Presses a key, if one is given, and returns the slide once it is complete. */
+async function slideAfter(page, key) {
+  if (key) await page.keyboard.press(key);
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  await page.waitForFunction(() => {
+    const isLoading = document.querySelector("[aria-busy=true], .loading");
+    const isComparing = [...document.querySelectorAll(".panel .cost")].some((e) => e.textContent.includes("…"));
+    return document.querySelector("h1") && !isLoading && !isComparing;
+  });
+  await settled(page.locator("main"));
+  return page.evaluate(describe);
+}
+
+/** Presses Page Down until nothing changes or `isLast` holds, and returns all slides. */
+async function present(page, isLast = () => false) {
+  const slides = [await slideAfter(page)];
+  while (!isLast(slides.at(-1))) {
+    const slide = await slideAfter(page, "PageDown");
+    if (JSON.stringify(slide) === JSON.stringify(slides.at(-1))) break;
+    slides.push(slide);
+    assert(slides.length < 2000, "the course does not end");
+  }
+  return slides;
+}
+
+test("Page Down leads through the whole course, and Page Up shows the same slides, also after a reload", async (t) => {
+  const page = await visit(t, `?present#${lessons[0].id}`, projector);
+  const slides = await present(page);
+  const pages = [...new Set(slides.map((s) => s.page))];
+  assert.deepEqual(pages.toSorted(), [...lessons.map((l) => l.id), "models", "history", "glossary", "beyond"].toSorted());
+  t.diagnostic(pages.map((id) => `${id} ${slides.filter((s) => s.page === id).length}`).join(", "));
+
+  await page.emulateMedia({ reducedMotion: "no-preference" }); // a run that starts would now be seen to play
+  const reloadEvery = 37; // slides
+  for (const [i, want] of [...slides.entries()].slice(0, -1).toReversed()) {
+    if (i % reloadEvery === 0) {
+      await page.reload();
+      await slideAfter(page);
+    }
+    const got = await slideAfter(page, "PageUp");
+    assert.equal(await button(page, "Pause").count(), 0, `Page Up has started a run in ${want.page}`);
+    // The comparison of a slider's settings has to record those that it has not seen.
+    for (const start = Date.now(); got.text !== want.text && Date.now() - start < 20_000; ) Object.assign(got, await slideAfter(page));
+    assert.deepEqual(got, want, `slide ${i + 1} differs`);
+  }
+  assert.equal((await slideAfter(page, "PageUp")).page, "lessons");
+});
+
+test("the class can change its guess, and keeps it when the presenter goes back", async (t) => {
+  const page = await visit(t, "?present#near-and-far", projector);
+  const question = (await present(page, (slide) => slide.text.includes("Which page does Ken see?"))).at(-1);
+  await slideAfter(page, "1");
+  await sees(page, "Not this time.");
+  for (let clicks = 0; (await slideAfter(page, "PageUp")).text !== question.text; clicks++) assert(clicks < 20);
+  await slideAfter(page, "2");
+  await sees(page, "You were right.");
+
+  const [last, fix] = (await present(page, (slide) => slide.text.includes("THE FIX"))).slice(-2);
+  assert.match(last.text, /You were right/);
+  assert.deepEqual(await slideAfter(page, "PageUp"), last);
+  assert.deepEqual(await slideAfter(page, "PageDown"), fix);
+});
+
+test("with all the text in view, Page Up also undoes a scroll", async (t) => {
+  const page = await visit(t, "?present#two-clocks?check=1", { viewport: { width: 1024, height: 500 } });
+  await slideAfter(page);
+  await slideAfter(page, "t");
+  const scrolled = () => page.locator(".column").first().evaluate((e) => e.scrollTop);
+  await slideAfter(page, "1");
+  await slideAfter(page, "End");
+  await page.locator(".column").first().evaluate((e) => e.scrollTo(0, 0));
+  await slideAfter(page, "PageDown");
+  assert((await scrolled()) > 0, "Page Down skips the explanation");
+  await slideAfter(page, "PageUp");
+  assert.equal(await scrolled(), 0);
+});
