@@ -12,6 +12,7 @@ import (
 
 	"hearsay/cmd/internal/live"
 	"hearsay/node/fault"
+	"hearsay/sim"
 	"hearsay/sim/examples"
 	"hearsay/sim/scenario"
 )
@@ -43,12 +44,20 @@ var faultFields = []string{
 	"clock.step, by: 200ms, on: random(1)",
 }
 
+const readLatency = "latency, kind: get, quantile: [p50, p99]"
+
+// mayRead reports false if a run certainly has no get.
+func mayRead(cfg sim.Config) bool {
+	reads := func(w sim.Workload) bool { return w.Mix.Get > 0 || w.Counter || w.Replay != nil }
+	return len(cfg.Workloads) == 0 || len(cfg.Script) > 0 || slices.ContainsFunc(cfg.Workloads, reads)
+}
+
 // metricFields returns some ways to ask for each metric. The first that fits a scenario is offered.
 func metricFields(period string) [][]string {
 	return [][]string{
 		{"availability"},
 		{"availability, every: " + period},
-		{"latency, kind: get, quantile: [p50, p99]"},
+		{readLatency},
 		{"latency, kind: put, quantile: [p50, p99]"},
 		{"propagation, quantile: [p50, p99]"},
 		{"stale_reads, by: region, every: " + period, "stale_reads, every: " + period},
@@ -110,6 +119,9 @@ func snippetsFor(text string, oneProcess bool) (snippets, error) {
 		}
 	}
 	for _, ways := range metricFields(part(15)) {
+		if isOfReads := ways[0] == readLatency || strings.HasPrefix(ways[0], "stale"); isOfReads && !mayRead(c.Config) {
+			continue
+		}
 		for _, fields := range ways {
 			line := "{measure: " + fields + "}"
 			if c, err := caseWith(text, dir, "assert", line); err == nil {

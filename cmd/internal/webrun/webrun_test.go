@@ -410,7 +410,10 @@ func TestEveryOfferedLineFitsItsExample(t *testing.T) {
 		t.Run(e.Name, func(t *testing.T) {
 			t.Parallel()
 			offered := sim.Must(snippetsFor(e.Text, false))
-			if len(offered.Faults) < 3 || len(offered.Metrics) < 8 {
+			if offersReads := strings.Contains(fmt.Sprint(offered), "stale_reads"); offersReads && e.Name == "gossip-strategies" {
+				t.Error("the page offers stale reads for a scenario that only writes")
+			}
+			if len(offered.Faults) < 3 || len(offered.Metrics) < 7 {
 				t.Errorf("the page offers only %v", offered)
 			}
 			for list, lines := range map[string][]snippet{"faults": offered.Faults, "assert": offered.Metrics} {

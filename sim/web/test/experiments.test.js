@@ -90,9 +90,17 @@ test("Ctrl+Z takes back an added line, and each tab of the browser keeps its own
 
   const [other] = await Promise.all([page.waitForEvent("popup"), page.evaluate(() => void window.open(location.href))]);
   assert.equal(await field(other, "Scenario").inputValue(), typed);
+  await editor.fill("mine");
+  await other.waitForFunction(() => Object.values(localStorage).includes("mine"));
   await field(other, "Scenario").fill("theirs");
   await page.reload();
-  assert.equal(await editor.inputValue(), typed);
+  assert.equal(await editor.inputValue(), "mine");
+
+  await page.evaluate(() => sessionStorage.clear()); // as if both tabs had been closed
+  await page.reload();
+  assert.equal(await editor.inputValue(), "theirs");
+  await press(page, "Redo my changes");
+  assert.equal(await editor.inputValue(), "mine");
 });
 
 test("changes to the scenario of a cluster stay with that cluster", async (t) => {

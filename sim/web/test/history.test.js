@@ -60,13 +60,25 @@ test("a node that returns with a new id has not left", async () => {
   assert.equal(log({ ...state(2), nodes: [] }).at(-1), "a has left.");
 });
 
+test("an event that the page has not watched does not claim its time", async () => {
+  const { observe } = await load("history.ts");
+  const restarted = (second, id) => {
+    const cluster = state(second);
+    cluster.nodes[0].status.started = id;
+    return observe(cluster).events.at(-1);
+  };
+  observe(state(0));
+  assert.equal(restarted(1, "second").late, false);
+  assert.equal(restarted(20, "third").late, true);
+});
+
 test("a quoted text is bounded, visible, and cannot reverse its sentence", async () => {
-  const { brief, excerpt, maxQuoted } = await load("api.ts");
+  const { brief, maxQuoted } = await load("api.ts");
   const longest = "😀".repeat(maxQuoted);
   assert.equal(brief(longest), longest);
   assert.equal(brief(`${longest}a`), `${longest}…`);
   assert.equal(brief("a\u202eb"), "a\ufffdb");
-  assert.equal(excerpt({ bytes: 1, begins: " " }), "1 byte");
+  assert.equal((await load("excerpt.ts")).label({ bytes: 1, begins: " " }), "(1 byte)");
 });
 
 test("a restarted node counts from zero, and a long pause leaves a gap instead of a wrong rate", async () => {

@@ -29,7 +29,7 @@ async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height:
   }
   const page = await open(t, cluster.page, { viewport, expected: /status of 40[04]/ });
   await press(page, "Keys");
-  return { cluster, page, sheet: card(page, "Keys"), put, stored };
+  return { cluster, page, sheet: card(page, "Keys"), put, stored, notes, send };
 }
 
 const shows = (page, value) => page.waitForFunction((want) => document.querySelector(".editor textarea")?.value === want, value);
@@ -176,4 +176,57 @@ test("a profile does not hide the user's own change", async (t) => {
   await sees(sheet, "Deleted “k” at us-east-1.");
   await button(sheet, "k").waitFor({ state: "detached" });
   await shows(page, "");
+});
+
+test("a slow write keeps what is typed or opened in the meantime", async (t) => {
+  const { page, sheet, stored } = await openKeys(t, [{ key: "k", value: "old" }]);
+  let hold;
+  await page.route(/values\/k/, (route) => (route.request().method() === "PUT" ? hold(route) : route.continue()));
+  async function writeSlowly(value, meanwhile) {
+    await field(sheet, "Content").fill(value);
+    const [write] = await Promise.all([new Promise((resolve) => (hold = resolve)), button(sheet, "Write key").dblclick()]);
+    await sees(sheet, "Waiting for us-east-1");
+    await meanwhile();
+    await write.continue();
+    await sheet.getByText("Waiting for").waitFor({ state: "detached" });
+    assert.equal(String((await stored("k")).value), value);
+  }
+  await press(sheet, "k");
+  await shows(page, "old");
+  await writeSlowly("first", () => field(sheet, "Content").fill("first second"));
+  await shows(page, "first second");
+
+  await writeSlowly("third", async () => {
+    await answer(page, () => press(sheet, "New key"));
+    await shows(page, "");
+    await field(sheet, "Content").fill("draft");
+  });
+  await shows(page, "draft");
+  assert.equal(await field(sheet, "Name").inputValue(), "");
+});
+
+test("changes from elsewhere lead to a question, and a TTL is never cut short", async (t) => {
+  const { page, sheet, stored, notes, send } = await openKeys(t, [
+    { key: "x", value: "precious" },
+    { key: "d", value: "gone" },
+  ]);
+  const pressWrite = () => press(sheet, "Write key");
+  await press(sheet, "d");
+  await shows(page, "gone");
+  await field(sheet, "TTL in seconds").fill("86,400");
+  await pressWrite();
+  await sees(sheet, "in digits only");
+  await field(sheet, "TTL in seconds").fill("86400");
+  await send("DELETE", `${notes}/bulk`, ["d"]);
+  assert.match(await answer(page, pressWrite, false), /no longer exists/);
+
+  await answer(page, () => press(sheet, "New key"));
+  await shows(page, "");
+  await field(sheet, "Name").fill("x");
+  await field(sheet, "Content").fill("draft");
+  await send("PUT", notes, { title: "renamed" });
+  assert.match(await answer(page, pressWrite, false), /already exists/);
+  assert.equal(String((await stored("x")).value), "precious");
+  await press(sheet, "List again");
+  assert.equal(await field(sheet, "The content that you have not written").inputValue(), "draft");
 });

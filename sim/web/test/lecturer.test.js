@@ -110,7 +110,7 @@ test("a clicker alone leads through a lesson, and back", async (t) => {
   const { y, height } = await page.locator(".scene").boundingBox();
   assert(y >= 0 && y + height <= 768, "the stage does not fit the projector");
   assert((await click("PageDown", "Mia calls later")) > 2, "the fix was not shown step by step");
-  await click("PageUp", "Which room does Noah see?");
+  await click("PageUp", "Take a guess.");
   await page.keyboard.press("2");
   await sees(page, "Not this time.");
 

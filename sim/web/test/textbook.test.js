@@ -33,14 +33,13 @@ test("a clicker leads through the example histories", async (t) => {
   }
   assert.equal(await verdicts(page), "no no no ?");
 
-  // Clicks that do nothing leave nothing to undo.
   await editor(page).fill("A: W(");
-  await editor(page).blur();
-  for (const key of ["PageDown", "PageDown", "PageUp"]) await page.keyboard.press(key);
-  await sees(page, "Sequential: no.");
+  await idle(page);
+  await page.keyboard.press("PageDown");
+  assert.equal(await editor(page).inputValue(), "A: W(", "a click has left a text that is still being typed");
 
   await editor(page).fill("A: W(x)1\nB: W(a)1 W(b)1 W(c)1 W(d)1 W(e)1\nC: R(x)1 R(x)0\nD: W(x)2");
-  await idle(page);
+  await page.locator("textarea[aria-invalid=false]").waitFor();
   await press(page, "Causal");
   await sees(page, "Causal: no. For C, any order that respects cause and effect would go in a circle:");
   assert.deepEqual(await page.locator(".cycle li").allTextContents(), [

@@ -49,7 +49,7 @@ export function Bench({ example, catalogue }: { example: Example; catalogue: Cat
           wrong={run?.text === text ? problem?.line : undefined}
           added={added}
         />
-        <Problem text={problem?.text} />
+        <Problem text={problem && (run!.text === text ? problem.text : `Before your last change: ${problem.text}`)} />
         {problem && !problem.line && run!.mode === "preview" && offersThisCluster && (
           <p class="note">
             <a href={linkTo(thisCluster)}>{thisCluster}</a> is a scenario that fits these nodes.

@@ -6,15 +6,18 @@ import { useAnnouncement } from "../status";
 import type { Example } from "./catalogue";
 import { interrupted, isRunning, start, type Run } from "./run";
 
+const stopped = ({ mode }: Run) =>
+  mode === "cluster" ? "Stopped. That ends the run’s faults and deletes its keys, and leaves no report." : "Stopped.";
+
 /** Says what has become of a run, for a screen reader. An error is an alert of its own. */
 function stateOf(run?: Run): string {
   if (isRunning(run)) return "Running.";
-  if (run?.exit === interrupted) return "Stopped.";
+  if (run?.exit === interrupted) return stopped(run);
   if (run?.report)
     return `The run has ended${run.exit ? ", and did not pass" : ""}. Its report is in the region Result.`;
-  return run?.exit === 0 && run.mode === "preview"
-    ? "The faults are listed in the region Result, where you can start the run."
-    : "";
+  if (run?.exit === 0 && run.mode === "preview")
+    return "The faults are listed in the region Result, where you can start the run.";
+  return run ? "The run has ended without a report." : "";
 }
 
 interface Props {
@@ -89,7 +92,7 @@ export function Result({ example, text, run, isBusy }: Props) {
           <p>{run!.progress ?? "Starting…"}</p>
         ) : (
           <p>
-            {run?.exit === interrupted && "Stopped. "}
+            {run?.exit === interrupted && `${stopped(run)} `}
             Run, or Ctrl+Enter, simulates the scenario, and leaves your cluster alone.
             {example.seconds && ` This one needs about ${example.seconds} s of processor time.`}
           </p>

@@ -18,11 +18,15 @@ function useKept(key: string): [string, (text: string) => void] {
 /** Returns the text, and the functions that change it. `undo` and `redo` are undefined while they would change nothing. */
 export function useText(example: Example) {
   const id = example.name === thisCluster ? example.text : example.name; // the next cluster on this port may have other nodes
-  const [kept, keep] = useKept(`hearsay-scenario-${id}`);
-  const [undone, setUndone] = useKept(`hearsay-undone-${id}`);
+  const keys = { text: `hearsay-scenario-${id}`, undone: `hearsay-undone-${id}` };
+  const [kept, keep] = useKept(keys.text);
+  const [undone, setUndone] = useKept(keys.undone);
   const [text, setText] = useState(kept || example.text);
   const isChanged = text !== example.text;
   function edit(next: string) {
+    // The latest text may be that of another tab. After both have closed, "Redo" leads to it.
+    const latest = recall(keys.text);
+    if (latest && latest !== kept && latest !== next) remember(keys.undone, latest);
     setText(next);
     keep(next === example.text ? "" : next);
   }

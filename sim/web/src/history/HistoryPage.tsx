@@ -92,7 +92,8 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
     return true;
   }
   const isBusy = !verdicts && !error;
-  useDeck({ forward: () => isBusy || (!error && ending.forward()), back: () => isBusy || back() });
+  // A mistake in the presenter's own text keeps the page, but a failed download of the engine does not.
+  useDeck({ forward: () => isBusy || (error ? !example : ending.forward()), back: () => isBusy || back() });
   function onward() {
     if (shown < decisive)
       return (

@@ -85,7 +85,9 @@ export function EventLog({ history: { events } }: { history: History }) {
           {events.toReversed().map((e) => (
             <li key={e.id}>
               <time>{e.at.toLocaleTimeString("en-GB")}</time>
-              <span class={e.bad ? "bad" : ""}>{e.text}</span>
+              <span class={e.bad ? "bad" : ""}>
+                {e.text} {e.late && <small>This happened while the page was not watching.</small>}
+              </span>
             </li>
           ))}
         </ol>

@@ -55,7 +55,7 @@ export function ExperimentPanel({ experiment, dismiss }: { experiment: Experimen
         {!verdict && <span class="note caution">Change no faults meanwhile.</span>}
         {own && (
           <a class="button small" href={linkTo(own.name)}>
-            {verdict ? "Go to the report" : "Go back to stop it"}
+            {verdict ? `Go to the ${own.report ? "report" : "scenario"}` : "Go back to stop it"}
           </a>
         )}
         <Sheet name={verdict ? "Result" : "Plan"}>

@@ -95,8 +95,8 @@ function Links({ cluster, change }: Props) {
   return (
     <>
       <p class="note">
-        Click a delay (in ms) to cut the link in that direction. Writes take a detour through another region if they
-        can.
+        Click a link’s usual delay (in ms) to cut it in that direction. Writes take a detour around a cut or slow link if
+        they can.
       </p>
       <Scroll>
         <table class="links">

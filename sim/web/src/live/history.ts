@@ -12,6 +12,8 @@ export const maxEvents = 200;
 /** The least and the most seconds that a sample covers. After a longer pause, as in a hidden tab, the charts have a gap. */
 const shortest = 1;
 const longest = 10;
+/** If two states are more seconds apart than this, the page has been hidden or on another tab. */
+const longestPoll = 3;
 
 /** The activity of the nodes during the `seconds` before `at`, which is in ms since the epoch. */
 export interface Sample {
@@ -24,6 +26,8 @@ export interface Sample {
 export interface Event {
   id: number;
   at: Date;
+  /** The page has not been watching, so the event may have happened long before `at`. */
+  late: boolean;
   text: string;
   bad: boolean;
 }
@@ -49,9 +53,11 @@ export function observe(now: Cluster): History {
     samples = [...samples.filter((s) => s.at >= at - 1000 * span && s.at < at), { at, seconds, nodes }];
     sampled = now;
   }
+  const late = previous !== undefined && at - previous.seen.getTime() > 1000 * longestPoll;
   const found = changes(previous, now).map(([text, bad]) => ({
     id: ++lastId,
     at: now.seen,
+    late,
     text,
     bad,
   }));

@@ -10,7 +10,7 @@ import { WholeValue } from "../Value";
 import { deleteValue, readValue, writeValue } from "../values";
 import { fieldsOf, minTTL, putOf, type Edits } from "./draft";
 import type { Replica } from "./KeyList";
-import { goTo, keepBookmark, update, useAttempt } from "./state";
+import { currentState, goTo, keepBookmark, update, useAttempt, written, type State } from "./state";
 
 const unixTime = () => Date.now() / 1000;
 
@@ -24,7 +24,7 @@ interface Props {
 }
 
 export function KeyEditor({
-  replica: { node, title, path, bookmark, reloads },
+  replica: { node, id, path, bookmark, reloads },
   opened,
   edits,
   changed,
@@ -39,8 +39,8 @@ export function KeyEditor({
   // After a write, the form must not return to the old value until the next reload, because an edit would build on it.
   const [readBack, setReadBack] = useState<typeof fetched>();
   const loaded = readBack && readBack.at > (fetched?.at ?? 0) ? readBack : fetched;
-  const [attempt, problem] = useAttempt();
-  const [done, setDone] = useState<{ key: string; text: string }>();
+  const [attempt, problem, isPending] = useAttempt();
+  const [done, setDone] = useState<{ key: string; version?: string; text: string }>();
   const section = useRef<HTMLElement>(null);
   const isLoaded = loaded?.opened === opened;
   useLayoutEffect(() => section.current!.scrollIntoView({ block: "nearest" }), [isLoaded, problem]);
@@ -53,38 +53,44 @@ export function KeyEditor({
 
   /** Asks before a write replaces a value that the user has not seen. */
   async function mayReplace(key: string) {
-    const { holds } = await fetchReplica(node, { namespace: title, key });
+    const { holds } = await fetchReplica(node, { namespace: id, key });
     const isSeen = key === opened && holds?.write.version === (edits.version ?? read?.version);
-    if (holds?.state !== "live" || isSeen) return true;
+    if (isSeen) return true;
+    if (holds?.state !== "live")
+      return key !== opened || !stored || confirm(`“${brief(key)}” no longer exists at ${node.name}. Create it again?`);
     const other = `“${brief(key)}” ${key === opened ? "has changed" : "already exists"} at ${node.name}`;
     return confirm(
       `${other}, and has the value ${describeEntry(holds)}. Replace that value, its metadata and its TTL?`,
     );
   }
-  async function finish(key: string, text: string, written?: string) {
-    keepBookmark(node.name, written);
-    setReadBack(await load(key, written).catch(() => undefined)); // the reload reports an error
-    update({ key, edits: {} });
-    setDone({ key, text });
+  /** Shows the result of a write that began in the state `before`, and has returned the bookmark `seen`. */
+  async function finish(before: State, key: string, seen: string | undefined, text: string) {
+    keepBookmark(node.name, seen);
+    const after = await load(key, seen).catch(() => undefined); // the reload reports an error
+    if (currentState().visit === before.visit) setReadBack(after);
+    written(before, key, after?.read?.version);
+    setDone({ key, version: after?.read?.version, text });
     changed();
   }
   async function write() {
     const { key } = fields;
-    if (!(await mayReplace(key))) return;
+    const before = currentState();
     const put = putOf(stored, edits, unixTime());
+    if (!(await mayReplace(key))) return;
     const sentences = [`Wrote “${brief(key)}” at ${node.name}.`];
     if (stored && key !== opened) sentences.push(`“${brief(opened)}” still exists.`);
     if (edits.ttl === undefined && put.expiry && "expiration_ttl" in put.expiry)
       sentences.push(`It now expires in ${minTTL} s, because a write needs at least that TTL.`);
-    await finish(key, sentences.join(" "), await writeValue(path, key, put));
+    await finish(before, key, await writeValue(path, key, put), sentences.join(" "));
   }
   async function remove() {
     if (confirm(`Delete “${brief(opened)}” in every region?`))
-      await finish(opened, `Deleted “${brief(opened)}” at ${node.name}.`, await deleteValue(path, opened));
+      await finish(currentState(), opened, await deleteValue(path, opened), `Deleted “${brief(opened)}” at ${node.name}.`);
   }
 
   function status() {
-    if (done?.key === opened && Object.keys(edits).length === 0) return done.text;
+    if (isPending) return `Waiting for ${node.name} …`;
+    if (done?.key === opened && done.version === read?.version && Object.keys(edits).length === 0) return done.text;
     if (read?.hidden) return `${node.name} has a newer write, which the profile hides from reads.`;
     if (read && !stored) return `${node.name} does not have this key.`;
     return stored?.expiration ? `The key expires on ${new Date(1000 * stored.expiration).toLocaleString()}.` : "";

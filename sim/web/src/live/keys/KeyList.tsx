@@ -12,6 +12,7 @@ const keysPerPage = 30;
 /** A namespace at one node. */
 export interface Replica {
   node: Node;
+  id: string;
   title: string;
   path: string;
   bookmark?: string;

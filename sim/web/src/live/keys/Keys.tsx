@@ -62,6 +62,7 @@ export function Keys({ cluster, watched, watch }: Props) {
   const replica = namespace &&
     value?.path === path && {
       node,
+      id: namespace.id,
       title: namespace.title,
       path: `${path}/${namespace.id}`,
       reloads: value.reloads,
@@ -93,9 +94,14 @@ export function Keys({ cluster, watched, watch }: Props) {
       )}
       <Problem text={error} />
       {value?.path === path && !namespace && title !== undefined && (
-        <p class="empty">
-          {node.name} has no namespace “{brief(title)}”.
-        </p>
+        <>
+          <p class="empty">
+            {node.name} has no namespace “{brief(title)}”.
+          </p>
+          {state.edits.value && (
+            <textarea aria-label="The content that you have not written" readOnly value={state.edits.value} />
+          )}
+        </>
       )}
       {replica && (
         <div class="browser">

@@ -41,6 +41,8 @@ export function fieldsOf(key: string, stored: Stored | undefined, now: number): 
 }
 
 function expiryOf(stored: Stored | undefined, ttl: string | undefined, now: number): Put["expiry"] {
+  // The API would take "86,400" for 86 seconds.
+  if (ttl && !/^\s*\d*\s*$/.test(ttl)) throw new Error(`the TTL is “${ttl}”, but must be a number of seconds, in digits only.`);
   if (ttl?.trim()) return { expiration_ttl: ttl.trim() };
   if (ttl !== undefined || !stored?.expiration) return undefined;
   const slack = 5; // seconds, for the request and for the difference of the clocks

@@ -1,6 +1,6 @@
 // What the user has chosen and typed under Keys. It is kept outside of the components, so that it outlasts the sheet and the tab.
 
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../../format";
 import type { Edits } from "./draft";
 
@@ -12,13 +12,15 @@ export interface Place {
   key?: string;
 }
 
-interface State extends Place {
+export interface State extends Place {
   edits: Edits;
+  /** Counts the places that the user has gone to. */
+  visit: number;
   /** The bookmark of the latest write at each node. With it, a profile does not hide that write. */
   bookmarks: Record<string, string | undefined>;
 }
 
-let state: State = { edits: {}, bookmarks: {} };
+let state: State = { edits: {}, visit: 0, bookmarks: {} };
 let render = () => {};
 
 export function update(change: Partial<State>) {
@@ -39,25 +41,45 @@ export function useKeysState(): State {
 export const keepBookmark = (node: string, bookmark?: string) =>
   update({ bookmarks: { ...state.bookmarks, [node]: bookmark } });
 
+/** Notes that a write from `before` is stored under a key and a version. What the user has typed or opened since then stays. */
+export function written(before: State, key: string, version?: string) {
+  if (state.visit !== before.visit) return;
+  update({ key, edits: state.edits === before.edits ? {} : { ...state.edits, version } });
+}
+
+export const currentState = () => state;
+
 const hasEdits = () => Object.keys(state.edits).length > 0;
 
 /** Goes to another place, unless the user wants to keep their changes. */
 export function goTo(place: Place) {
   const leaves = !hasEdits() || confirm("Discard the changes that you have not written?");
-  update(leaves ? { ...place, edits: {} } : {}); // a select must return to its value
+  update(leaves ? { ...place, edits: {}, visit: state.visit + 1 } : {}); // a select must return to its value
 }
 
 addEventListener("beforeunload", (event) => hasEdits() && event.preventDefault());
 
-/** Returns a function that runs a request, and the error of the latest one. It is for showing the error beside its control. */
-export function useAttempt(): [attempt: (request: () => Promise<unknown>) => Promise<void>, problem?: string] {
-  const [problem, setProblem] = useState<string>();
-  const attempt = async (request: () => Promise<unknown>) =>
-    setProblem(
-      await request().then(
-        () => undefined,
-        (e) => `The request failed: ${messageOf(e)}`,
-      ),
+/**
+ * Returns a function that runs a request unless one is under way, the error of the latest one, and whether one is under
+ * way. The error is for showing beside its control, so it ends when the user goes elsewhere.
+ */
+export function useAttempt(): [
+  attempt: (request: () => Promise<unknown>) => Promise<void>,
+  problem: string | undefined,
+  isPending: boolean,
+] {
+  const [latest, setLatest] = useState<{ problem?: string; visit?: number }>({});
+  const isPending = useRef(false);
+  async function attempt(request: () => Promise<unknown>) {
+    if (isPending.current) return;
+    isPending.current = true;
+    setLatest({});
+    const problem = await request().then(
+      () => undefined,
+      (e) => `The request failed: ${messageOf(e)}`,
     );
-  return [attempt, problem];
+    isPending.current = false;
+    setLatest({ problem, visit: state.visit });
+  }
+  return [attempt, latest.visit === state.visit ? latest.problem : undefined, isPending.current];
 }
