@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"encoding"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -154,7 +156,9 @@ func (d *Decoder) decode(f Field, v reflect.Value) {
 	case reflect.String:
 		d.decodeString(f, v)
 	default:
-		if err := yaml.NodeToValue(f.Value, v.Addr().Interface()); err != nil || f.Value.Type() == ast.NullType {
+		n, _ := strconv.ParseFloat(f.Text(), 64)
+		isCut := (v.CanInt() || v.CanUint()) && n != math.Trunc(n) // the library would drop the fraction
+		if err := yaml.NodeToValue(f.Value, v.Addr().Interface()); err != nil || isCut || f.Value.Type() == ast.NullType {
 			d.reject(f, "is %q, want %s", f.Text(), describeType(v))
 		}
 	}

@@ -68,6 +68,7 @@ func parseYAML(text string) (Field, error) {
 	if refused != nil {
 		return Field{}, refused
 	}
+	tokens = joinWrapped(tokens)
 	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
 		return Field{}, cmp.Or(blameOddSpace(text), syntaxError(err, text, tokens))
@@ -75,10 +76,49 @@ func parseYAML(text string) (Field, error) {
 	if err := checkFieldNames(tokens); err != nil {
 		return Field{}, err
 	}
-	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
+	// The library makes a document of a directive such as %YAML 1.2.
+	docs := slices.DeleteFunc(tree.Docs, func(d *ast.DocumentNode) bool { return d.Body == nil || d.Body.Type() == ast.DirectiveType })
+	if len(docs) > 1 {
+		return Field{}, errorAt(docs[1].Body, "a second YAML document begins here: remove the line --- above it")
+	}
+	if len(docs) == 0 {
 		return Field{}, errorAt(nil, "want a YAML document with the fields of a scenario or a plan")
 	}
-	return Field{Value: tree.Docs[0].Body}, nil
+	return Field{Value: docs[0].Body}, nil
+}
+
+// continuesText reports whether t is a value without quotes that follows another one, from the line
+// above. The library splits a text in that way if it wraps inside braces or brackets.
+func continuesText(t *token.Token) bool {
+	isPlain := func(t *token.Token) bool {
+		return t != nil && t.CharacterType == token.CharacterTypeMiscellaneous && t.Indicator == token.NotIndicator
+	}
+	return isPlain(t) && isPlain(t.Prev) && t.Prev.Position.Line == t.Position.Line-1
+}
+
+// joinWrapped makes one token of a value that wraps inside braces, as YAML demands. Inside brackets
+// it leaves the error, because a forgotten comma looks the same there.
+func joinWrapped(tokens token.Tokens) (joined token.Tokens) {
+	var open []token.Type
+	var kept []*token.Token
+	for _, t := range tokens {
+		switch t.Type {
+		case token.MappingStartType, token.SequenceStartType:
+			open = append(open, t.Type)
+		case token.MappingEndType, token.SequenceEndType:
+			open = open[:max(len(open)-1, 0)]
+		}
+		isName := t.NextType() == token.MappingValueType
+		if len(open) == 0 || open[len(open)-1] != token.MappingStartType || isName || !continuesText(t) {
+			kept = append(kept, t)
+			continue
+		}
+		first := kept[len(kept)-1]
+		first.Type = token.StringType
+		first.Value += " " + t.Value
+	}
+	joined.Add(kept...)
+	return joined
 }
 
 // malformed converts an error of the YAML library to an Error.
@@ -123,6 +163,11 @@ func syntaxError(err error, source string, tokens token.Tokens) *Error {
 	}
 	if unclosed := blameUnclosed(tokens, e.Line); unclosed != nil {
 		return unclosed
+	}
+	isInLine := func(t *token.Token) bool { return t.Position.Line == e.Line && continuesText(t) }
+	if strings.HasPrefix(e.Text, "',' or") && slices.ContainsFunc(tokens, isInLine) {
+		e.Text += "; add a comma to the line above or, if one text continues here, put it in quotes"
+		return e
 	}
 	e.Text += "; check this line and the one above: in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
 	return e
@@ -241,7 +286,11 @@ func (r *reader) only(n ast.Node, names ...string) {
 	}
 	for _, pair := range r.mapping(n, "fields: "+oneOf(names)) {
 		if name := nameOf(pair); !known[name] {
-			r.fail(pair.Key, "%s takes no %s%s", pathOf(n), name, Suggest(name, names))
+			advice := Suggest(name, names)
+			if m, ok := n.(*ast.MappingNode); ok && m.IsFlowStyle && pair.Key.GetToken().NextType() != token.MappingValueType {
+				advice += "; inside braces, a text with a comma needs quotes"
+			}
+			r.fail(pair.Key, "%s takes no %s%s", pathOf(n), name, advice)
 			return
 		}
 	}

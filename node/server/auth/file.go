@@ -37,6 +37,9 @@ func Parse(text []byte) (f File, err error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
+		if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+			err = fmt.Errorf("line %d: %w", 1+bytes.Count(text[:min(e.Offset, int64(len(text)))], []byte("\n")), err)
+		}
 		return File{}, fmt.Errorf(`not a token file of the form {"tokens": [...]}: %w`, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) || f.Tokens == nil {
