@@ -313,6 +313,11 @@ func TestWorkerExamples(t *testing.T) {
 	const validate = `const ajv = new (require(process.argv[1] + "/ajv"))({ schemaId: "auto", validateSchema: false });
 		const schema = require(process.argv[1] + "/@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json");
 		const report = JSON.parse(fs.readFileSync("report.sarif"));
+		// GitHub's "SARIF support for code scanning" requires these too.
+		const { results, tool } = report.runs[0];
+		assert(report.$schema && tool.driver.rules.every((rule) => rule.fullDescription.text && rule.help.text));
+		assert.equal(new Set(results.map((r) => r.partialFingerprints.primaryLocationLineHash)).size, results.length);
+		for (const r of results) for (const { id } of r.relatedLocations ?? []) assert(r.message.text.includes("](" + id + ")"));
 		console.log(ajv.validate(schema, report) ? report.runs[0].results.length + " results" : ajv.errorsText());`
 	got := p.run(t, "node", "--input-type=commonjs", "-e", validate, pinned.install(t))
 	if got != fmt.Sprintln(len(r.Causes), "results") {

@@ -19,9 +19,11 @@ metadata:
 spec:
   replicas: {{ .replicas }}
   serviceName: {{ $.Release.Name }}-nodes
-  {{- /* No node is ready before init, and init needs all of them. Updates still replace one pod at a time. */}}
+  {{- /* No node is ready before init, and init needs all of them. Updates still replace one pod at a time,
+  but do not wait for a pod with a lower number that is unready (kubernetes#96218). */}}
   podManagementPolicy: Parallel
-  {{- /* A rolling update leaves a new pod time to get its lease before it stops the next one. */}}
+  {{- /* From Kubernetes 1.34 on, a rolling update leaves a new pod time to get its lease before it stops the next one.
+  Earlier versions ignore this under Parallel (kubernetes#119234). */}}
   minReadySeconds: 5
   selector:
     matchLabels:

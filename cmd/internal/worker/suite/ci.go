@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"html"
@@ -141,35 +142,47 @@ type object = map[string]any
 func (r *Report) SARIF(version string) ([]byte, error) {
 	results := []object{}
 	for _, a := range r.alerts() {
+		// A text in square brackets would be a link (section 3.11.6).
+		message := strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`).Replace(a.title + "\n" + a.text)
 		result := object{
-			"ruleId":              a.rule,
-			"level":               "note",
-			"message":             object{"text": a.title + "\n" + a.text},
-			"locations":           []object{sarifLocation(a.at)},
-			"partialFingerprints": object{"cause/v1": a.id},
+			"ruleId":    a.rule,
+			"level":     "note",
+			"locations": []object{sarifLocation(a.at)},
+			// GitHub tells results apart only by the first of these.
+			"partialFingerprints": object{"primaryLocationLineHash": fmt.Sprintf("%.8x:1", sha256.Sum256([]byte(a.id))), "cause/v1": a.id},
 		}
 		if a.fails {
 			result["level"] = "error"
 		}
 		if a.related.File != "" {
-			result["relatedLocations"] = []object{sarifLocation(a.related)}
+			write := sarifLocation(a.related)
+			write["id"] = 1
+			result["relatedLocations"] = []object{write}
+			message += "\nThe read missed [this write](1)." // GitHub shows only the locations that have a link
 		}
+		result["message"] = object{"text": message}
 		results = append(results, result)
 	}
 
 	rules := []object{
-		sarifRule(string(Lasting), "A stale read of KV does damage that waiting does not repair."),
-		sarifRule(string(LetIn), "A stale read of KV lets a request succeed that is otherwise refused."),
-		sarifRule(string(Note), "A read of KV can be stale, and no lasting effect was seen."),
-		sarifRule(ruleBroken, "A test fails without any stale read."),
+		sarifRule(string(Lasting), "A stale read of KV does damage that waiting does not repair.",
+			"Do not base a write or another effect on a read of KV. Keep such state in a Durable Object, or give each writer its own key."),
+		sarifRule(string(LetIn), "A stale read of KV lets a request succeed that is otherwise refused.",
+			"Decide whether a logout, a ban or a limit may take effect late. If not, keep it in a Durable Object."),
+		sarifRule(string(Note), "A read of KV can be stale, and no lasting effect was seen.",
+			"No change is needed, unless the user must see the new value at once."),
+		sarifRule(ruleBroken, "A test fails without any stale read.", "Run the test without hearsay, and repair it first."),
 	}
 	tool := object{"driver": object{"name": "hearsay", "version": version, "rules": rules}}
 	run := object{"tool": tool, "results": results}
-	return json.MarshalIndent(object{"version": "2.1.0", "runs": []object{run}}, "", "  ")
+	const schema = "https://json.schemastore.org/sarif-2.1.0.json"
+	return json.MarshalIndent(object{"$schema": schema, "version": "2.1.0", "runs": []object{run}}, "", "  ")
 }
 
-func sarifRule(id, description string) object {
-	return object{"id": id, "shortDescription": object{"text": description}}
+// sarifRule returns a rule with the fields that GitHub requires.
+func sarifRule(id, description, help string) object {
+	text := object{"text": description}
+	return object{"id": id, "shortDescription": text, "fullDescription": text, "help": object{"text": help}}
 }
 
 func sarifLocation(p hook.Position) object {
