@@ -77,7 +77,7 @@ func testKey(t *testing.T, id string) {
 }
 
 func testBulk(t *testing.T) {
-	const n = bulkPart + 1 // the smallest number that takes two parts
+	const n = 1001 // the smallest number that takes two parts
 	var pairs, keys []string
 	for i := range n {
 		pairs = append(pairs, fmt.Sprintf(`{"key":"bulk-%04d","value":"%d"}`, i, i))

@@ -75,7 +75,7 @@ func TestKVDoesNotSucceedFalsely(t *testing.T) {
 	dies := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer dies.Close()
 	for _, tt := range []struct{ args, stdin, want string }{
-		{"bulk put - -n notes", `[{"key":"a","value":"v","expirationTtl":120}]`, `item 0: unknown field "expirationTtl"`},
+		{"bulk put - -n notes", `[{"key":"a","value":"v","expirationTtl":120}]`, `standard input:1:25: unknown field "expirationTtl"`},
 		{"bulk put - -n notes", `null`, "not null"},
 		{"bulk delete - -n notes --force", `["a\ud800"]`, "not valid Unicode"},
 		{"bulk delete - -n notes --force", `[{"name":"a\ud800"}]`, "not valid Unicode"},

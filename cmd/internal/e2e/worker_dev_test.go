@@ -233,3 +233,39 @@ func TestWorkerDevMakesEveryCall(t *testing.T) {
 	here.wantError(t, "Error: KV GET failed: 414 UTF-8 encoded length of 513 exceeds key length limit of 512.", "get", longest+"x")
 	here.wantError(t, "TypeError: Key name cannot be empty.", "get", "")
 }
+
+// Miniflare keeps the first two namespaces in one directory, whose name is the id of the third.
+func TestWorkerStartsWithItsStateWhateverItsIDs(t *testing.T) {
+	t.Parallel()
+	p := current.app(t)
+	ids := []string{"<ID>", "*ID?", "_ID_", "app:cache/é"}
+	var bindings []object
+	for i, id := range ids {
+		bindings = append(bindings, object{"binding": fmt.Sprint("KV", i), "id": id})
+	}
+	config := object{"name": "ids", "main": "ids.js", "compatibility_date": "2025-01-01", "kv_namespaces": bindings}
+	p.file(t, "wrangler.json", toJSON(t, config)) // it takes precedence over the app's own
+	p.file(t, "ids.js", `export default { fetch: async (_, env) =>
+		new Response((await Promise.all([0, 1, 2, 3].map((i) => env["KV" + i].get("id")))).join(" ")) };`)
+	for i, id := range ids {
+		p.run(t, "wrangler", "kv", "key", "put", fmt.Sprint("--binding=KV", i), "--local", "id", id)
+	}
+	want := strings.Join(ids, " ")
+	p.dev(t, "fast", append([]string{"wrangler", "dev"}, freePorts...)...).want(t, dublin, "/", want)
+
+	p.file(t, "ids.test.mjs", `import assert from "node:assert"; import test from "node:test"; import { getPlatformProxy } from "wrangler";
+		test("reads", async (t) => {
+			const { env, dispose } = await getPlatformProxy();
+			t.after(dispose);
+			assert.equal((await Promise.all([0, 1, 2, 3].map((i) => env["KV" + i].get("id")))).join(" "), `+toJSON(t, want)+`);
+		});`)
+	wantPassed(t, p.test(t, "node", "--test", "ids.test.mjs"), 1)
+
+	api := startNode(t)
+	p.run(t, "hearsay", "kv", "import", ".wrangler/state", "--api", api)
+	for _, id := range ids {
+		if got := p.run(t, "hearsay", "kv", "key", "get", "id", "--namespace", id, "--api", api); got != id {
+			t.Errorf("the imported namespace %q has the value %q", id, got)
+		}
+	}
+}

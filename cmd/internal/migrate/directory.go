@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -48,7 +47,7 @@ func fileName(title string) string {
 	return string(name) + ".json"
 }
 
-func (d Directory) begin(from []Source, at *Position) error {
+func (d Directory) begin(_ context.Context, from []Source, at *Position) error {
 	for _, s := range from {
 		if len(fileName(s.Title)) > maxName {
 			return fmt.Errorf("the title %q is too long for a file name; "+
@@ -85,9 +84,11 @@ func (d Directory) position(from []Source) (at Position, err error) {
 	if at.title == "" {
 		return at, nil
 	}
-	var last struct{ Key string }
-	err = readItems(d.file(at.title), func(_ *string, item []byte) error { return json.Unmarshal(item, &last) })
-	return Position{title: at.title, key: last.Key}, err
+	err = (&File{name: d.file(at.title)}).readPairs(nil, func(p pair) error {
+		at.key = p.Key
+		return nil
+	})
+	return at, err
 }
 
 func (d Directory) end() error {
@@ -112,12 +113,17 @@ func (d Directory) open(_ context.Context, title string, resume bool) (writer, e
 			err = atomicfile.Sync(path)
 		}
 	}
-	return func(batch []pair) (int, error) { return len(batch), appendPairs(path, batch) }, err
+	return func(part []pair) ([]pair, error) {
+		if part = withoutExpiring(part); len(part) == 0 {
+			return nil, nil
+		}
+		return part, appendPairs(path, part)
+	}, err
 }
 
-// appendPairs appends a batch to the JSON array in a file. If the write fails, for example because
+// appendPairs appends a part to the JSON array in a file. If the write fails, for example because
 // the disk is full, it restores the previous valid array.
-func appendPairs(path string, batch []pair) error {
+func appendPairs(path string, part []pair) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
@@ -130,13 +136,8 @@ func appendPairs(path string, batch []pair) error {
 	}
 
 	var text []byte
-	for _, p := range batch {
-		line, err := marshal(p)
-		if err != nil {
-			return err
-		}
-		text = append(text, ",\n"...)
-		text = append(text, line...)
+	for _, p := range part {
+		text = p.appendJSON(append(text, ",\n"...))
 	}
 	if at == int64(len(arrayStart)) { // the first item has no comma before it
 		text = text[1:]

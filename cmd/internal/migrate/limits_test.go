@@ -4,10 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,10 +18,10 @@ func TestStateLimits(t *testing.T) {
 	_, err := copyFile(path, path+".copy", 2, io.Discard)
 	wantError(t, err, "limit of 2 bytes")
 
-	sources := slices.Concat(source(t, "a", numbered(1)), source(t, "b", numbered(1)))
+	all := []localNamespace{{source(t, "a", numbered(1))[0], "a"}, {source(t, "b", numbered(1))[0], "b"}}
 	const size = 2 * (bounded.ItemOverhead + 1)
-	must(loadWrites(t.Context(), sources, size))
-	_, err = loadWrites(t.Context(), sources, size-1)
+	must(loadState(t.Context(), all, size))
+	_, err = loadState(t.Context(), all, size-1)
 	wantError(t, err, "exceeds the limit")
 }
 
@@ -42,25 +39,4 @@ func TestDatabaseTimeLimit(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestBulkFileIsNotDecodedAtOnce(t *testing.T) {
-	const items = 10_000
-	for _, text := range []string{
-		"[" + strings.Repeat("0,", items) + "0]",
-		"[" + strings.Repeat("{},", items) + "{}]",
-		"[{" + strings.Repeat(`"a":0,`, items) + `"a":0}]`,
-	} {
-		if n := testing.AllocsPerRun(1, func() { _, _ = ParseBulkPut([]byte(text)) }); n > items/10 {
-			t.Errorf("%.20s takes %v allocations, want none for each item", text, n)
-		}
-	}
-}
-
-func TestBulkParts(t *testing.T) {
-	for text, want := range map[string]string{`[ ]`: "[]", `["a", {"name": "b"}]`: "[[a b]]", `["a", "b", "c"]`: "[[a b] [c]]"} {
-		if got := fmt.Sprint(slices.Collect(must(ParseBulkKeys([]byte(text))).Parts(2))); got != want {
-			t.Errorf("the parts of %s are %s, want %s", text, got, want)
-		}
-	}
 }

@@ -1,20 +1,15 @@
-// Package migrate implements 'hearsay kv import' and 'hearsay kv export'. It copies namespaces from
-// an account, JSON files or Miniflare's state to an account or a directory. See DESIGN.md.
+// Package migrate implements 'hearsay kv import', 'kv export' and 'kv bulk'. It copies namespaces
+// from an account, JSON files or Miniflare's state to an account or a directory. See DESIGN.md.
 package migrate
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"slices"
 	"strings"
-)
-
-// A batch is written as soon as it reaches one of these limits.
-const (
-	batchKeys  = 1000
-	batchBytes = 4 << 20
 )
 
 // A Source is a namespace to copy.
@@ -30,21 +25,30 @@ type Source struct {
 
 func (s Source) String() string { return s.Title }
 
+// Check reads all of a source, and returns the number of its pairs.
+func (s Source) Check(ctx context.Context) (n int, err error) {
+	err = s.read(ctx, "", func(pair) error {
+		n++
+		return ctx.Err()
+	})
+	return n, err
+}
+
 // A Destination is an *Account or a Directory.
 type Destination interface {
 	// begin is called before a copy, and end after it has succeeded. The argument at is the
 	// position from which the copy resumes. If the destination can tell that this position is
 	// wrong, begin corrects *at and returns an error.
-	begin(from []Source, at *Position) error
+	begin(ctx context.Context, from []Source, at *Position) error
 	end() error
 	// open returns a writer for a namespace. It creates the namespace if necessary, unless the copy
 	// is resuming within it.
 	open(ctx context.Context, title string, resume bool) (writer, error)
 }
 
-// A writer stores a batch durably. It skips pairs that are about to expire, and returns the number
-// of pairs that it stored.
-type writer func([]pair) (int, error)
+// A writer stores a part durably. It skips pairs that are about to expire, and returns the others.
+// It may overwrite its argument.
+type writer func([]pair) ([]pair, error)
 
 // A Position is the last key that a copy has written. The zero Position is the start of the copy.
 // It implements pflag.Value, and its text needs no quoting in a shell.
@@ -74,17 +78,25 @@ func (p *Position) Set(text string) error {
 
 // A Copy copies sources to a destination and records its progress.
 type Copy struct {
-	// At is the position after which Run starts. It advances after each batch, so calling Run again
+	// At is the position after which Run starts. It advances after each part, so calling Run again
 	// after an error resumes the copy.
 	At Position `json:"-"`
-	// Progress, if not nil, is called after each batch.
+	// Progress, if not nil, is called after each part.
 	Progress func() `json:"-"`
+	// Wrangler, if not nil, inspects each pair that is stored.
+	Wrangler *WranglerCheck `json:"-"`
+	// Log receives a line for each key that counts as Unreadable.
+	Log io.Writer `json:"-"`
 
 	Namespaces []string `json:"namespaces"` // the titles of the namespaces that were copied completely
 	Keys       int      `json:"keys"`
 	// Expired counts the keys that were skipped because they expire sooner than Workers KV allows
 	// for a write.
 	Expired int `json:"expired"`
+	// Deleted counts the keys that the source has listed, but no longer had when they were read.
+	Deleted int `json:"deleted,omitempty"`
+	// Unreadable counts the keys that the source has, but does not return.
+	Unreadable int `json:"unreadable,omitempty"`
 }
 
 // Run copies the sources in order. It overwrites existing keys but never deletes any. If a local
@@ -103,12 +115,12 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 		if !s.local {
 			continue
 		}
-		if err := s.read(ctx, "", func(p pair) error { return errors.Join(ctx.Err(), p.check()) }); err != nil {
+		if _, err := s.Check(ctx); err != nil {
 			return fmt.Errorf("namespace %q: %w; nothing was written", s.Title, err)
 		}
 	}
 
-	if err := to.begin(all, &c.At); err != nil {
+	if err := to.begin(ctx, all, &c.At); err != nil {
 		return err
 	}
 	for i, s := range from {
@@ -123,7 +135,7 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 // ErrNoResume is returned by Run if Copy.At does not match the source or the destination.
 var ErrNoResume = errors.New("cannot resume")
 
-// copyNamespace copies one source in batches. If resume is set, it continues after c.At.
+// copyNamespace copies one source. If resume is set, it continues after c.At.
 func (c *Copy) copyNamespace(ctx context.Context, to Destination, from Source, resume bool) error {
 	write, err := to.open(ctx, from.Title, resume)
 	if err != nil {
@@ -132,35 +144,41 @@ func (c *Copy) copyNamespace(ctx context.Context, to Destination, from Source, r
 	if !resume {
 		c.At = Position{title: from.Title}
 	}
+	return c.copyPairs(ctx, from, write)
+}
 
-	var batch []pair
-	var size int
-	flush := func() error {
-		n, err := write(batch)
+// copyPairs copies the pairs after c.At in parts.
+func (c *Copy) copyPairs(ctx context.Context, from Source, write writer) error {
+	read := func(yield func(pair) error) error {
+		return from.read(ctx, c.At.key, func(p pair) error {
+			switch {
+			case p.missing == nil:
+				return yield(p)
+			case errors.Is(p.missing, errDeleted):
+				c.Deleted++
+			default:
+				c.Unreadable++
+				fmt.Fprintf(c.Log, "warning: left out the key %q of %s, because %v\n", p.Key, from.Title, p.missing)
+			}
+			return nil
+		})
+	}
+	return inParts(read, pair.size, func(part []pair) error {
+		stored, err := write(part)
 		if err != nil {
 			return err
 		}
-		c.At.key = batch[len(batch)-1].Key
-		c.Keys += n
-		c.Expired += len(batch) - n
-		batch = nil
-		size = 0
+		for _, p := range stored {
+			c.At.key = p.Key
+			if c.Wrangler != nil {
+				c.Wrangler.inspect(p)
+			}
+		}
+		c.Keys += len(stored)
+		c.Expired += len(part) - len(stored)
 		if c.Progress != nil {
 			c.Progress()
 		}
 		return nil
-	}
-
-	err = from.read(ctx, c.At.key, func(p pair) error {
-		batch = append(batch, p)
-		size += len(*p.Value)
-		if len(batch) < batchKeys && size < batchBytes {
-			return nil
-		}
-		return flush()
 	})
-	if err != nil || len(batch) == 0 {
-		return err
-	}
-	return flush()
 }

@@ -42,6 +42,9 @@ func accountThrough(do transport) testAccount {
 
 func accountOf(h http.Handler) testAccount {
 	return accountThrough(func(r *http.Request) (*http.Response, error) {
+		if r.Body == nil { // a server's request always has one
+			r.Body = http.NoBody
+		}
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, r)
 		return w.Result(), nil
@@ -50,16 +53,21 @@ func accountOf(h http.Handler) testAccount {
 
 func newAccount(t *testing.T) testAccount { return accountOf(rest.New(apitest.New(t), api.Options{})) }
 
-// failing returns a copy of a whose nth request takes effect, but loses its response.
-func failing(a testAccount, n int) testAccount {
+// spoiled returns a copy of a whose nth request takes effect, but gets another result.
+func spoiled(a testAccount, n int, result transport) testAccount {
 	return accountThrough(func(r *http.Request) (*http.Response, error) {
 		resp, err := a.do(r)
 		n--
 		if n == 0 {
-			return nil, io.ErrUnexpectedEOF
+			return result(r)
 		}
 		return resp, err
 	})
+}
+
+// failing returns a copy of a whose nth request takes effect, but ends the copy.
+func failing(a testAccount, n int) testAccount {
+	return spoiled(a, n, accountOf(http.NotFoundHandler()).do)
 }
 
 // likeCloudflare removes the headers that only a node sends.
@@ -88,9 +96,13 @@ func file(t *testing.T, name, content string) string {
 	return path
 }
 
+func open(path, listing string) ([]Source, error) {
+	return (&Path{Name: path, Listing: listing, Log: io.Discard}).Open()
+}
+
 // source returns a namespace whose file has the given content.
 func source(t *testing.T, title, content string) []Source {
-	return must(Open(file(t, title+".json", content), ""))
+	return must(open(file(t, title+".json", content), ""))
 }
 
 func array(items ...string) string { return "[\n" + strings.Join(items, ",\n") + "\n]\n" }
@@ -150,7 +162,7 @@ func TestRoundTrip(t *testing.T) {
 	first := newAccount(t)
 	second := newAccount(t)
 	run(t, first, slices.Concat(source(t, "..%2Fa b", content), source(t, "none", "[]")))
-	c := run(t, second, must(Open(string(export(t, first)), "")))
+	c := run(t, second, must(open(string(export(t, first)), "")))
 	if c.Keys != 3 || !slices.Equal(c.Namespaces, []string{"../a b", "none"}) {
 		t.Errorf("copied %+v, want 3 keys and both titles", c)
 	}
@@ -164,7 +176,7 @@ func TestFileNames(t *testing.T) {
 		dir := newDirectory(t)
 		from[0].Title = title
 		run(t, dir, from)
-		if got := must(Open(string(dir), ""))[0].Title; got != title {
+		if got := must(open(string(dir), ""))[0].Title; got != title {
 			t.Errorf("the title %q comes back as %q", title, got)
 		}
 	}
@@ -184,10 +196,10 @@ func TestLongestValue(t *testing.T) {
 		`{"key":"b","value":"v","expiration":4000000000,"metadata":"<"}`,
 	)
 	a := newAccount(t)
-	batches := 0
-	c := Copy{Progress: func() { batches++ }}
-	if err := c.Run(t.Context(), a, source(t, "n", content)); err != nil || batches != 2 {
-		t.Fatalf("%d batches, %v; want 2", batches, err)
+	parts := 0
+	c := Copy{Progress: func() { parts++ }}
+	if err := c.Run(t.Context(), a, source(t, "n", content)); err != nil || parts != 2 {
+		t.Fatalf("%d parts, %v; want 2", parts, err)
 	}
 	wantFiles(t, export(t, a), content)
 }
@@ -196,18 +208,19 @@ func TestBulkGetOutput(t *testing.T) {
 	listing := file(t, "keys.json", `[{"name": "a", "expiration": 4000000000, "metadata": {"n": 1}}]`)
 	for _, values := range []string{`{"a": "v", "absent": null}` + "\nSuccess!\n", `{"a": {"value": "v"}, "absent": {"value": null}}`} {
 		dir := newDirectory(t)
-		run(t, dir, must(Open(file(t, "values.json", values), listing)))
+		run(t, dir, must(open(file(t, "values.json", values), listing)))
 		wantFiles(t, dir, array(`{"key":"a","value":"v","expiration":4000000000,"metadata":{"n":1}}`))
 	}
 }
 
 func TestListingIsBounded(t *testing.T) {
 	path := file(t, "keys.json", `[{"name":"a"},{"name":"b"}]`)
-	const size = 2 * (bounded.ItemOverhead + int64(len(`{"name":"a"}`)))
-	if _, err := readListing(path, size); err != nil {
+	const size = 2 * (bounded.ItemOverhead + int64(len("a")))
+	f := &File{name: path}
+	if _, err := f.readListing(size); err != nil {
 		t.Errorf("at the limit: %v", err)
 	}
-	_, err := readListing(path, size-1)
+	_, err := f.readListing(size - 1)
 	wantError(t, err, fmt.Sprint(size-1, " bytes"))
 }
 
@@ -217,9 +230,10 @@ func TestListingMustFitValues(t *testing.T) {
 		{`[{"name": "a"}]`, `{"a": "v", "b": "v"}`, `key "b" is not in the list`},
 		{`[]`, `{"a": "v"}`, `key "a" is not in the list`},
 		{`[{"name": "a"}]`, `[{"key": "a", "value": "v"}]`, "leave out --keys-file"},
-		{`[{"name": "a\ud800"}]`, `{}`, "unpaired surrogate"},
+		{`[{"name": "a\ud800"}]`, `{}`, "half of a surrogate pair"},
+		{`["a"]`, `{}`, "want the output of 'wrangler kv key list'"},
 	} {
-		from, err := Open(file(t, "values.json", tt.values), file(t, "keys.json", tt.listing))
+		from, err := open(file(t, "values.json", tt.values), file(t, "keys.json", tt.listing))
 		if err == nil {
 			err = new(Copy).Run(t.Context(), newDirectory(t), from)
 		}
@@ -296,26 +310,36 @@ func TestBadFileWritesNothing(t *testing.T) {
 	a := newAccount(t)
 	good := source(t, "good", numbered(1))
 	for _, tt := range []struct{ content, want string }{
-		{``, "invalid after byte 0"},
-		{`{1: 2}`, "invalid after byte 1"},
-		{`[{"key":"k","value":"v"}`, "invalid after byte 24"},
-		{`[] []`, "invalid after byte 2"},
-		{`[{"name":"k"}]`, `want {"key", "value"}`},
-		{`{"key":"a","value":"1"}`, "put [ and ] around it"},
-		{`{"k":{"a":1}}`, "want a string"},
-		{"[{\"key\":\"k\",\"value\":\"caf\xe9\"}]", "UTF-8"},
+		{``, "bad.json:1:1: the file is empty"},
+		{`{1: 2}`, "bad.json:1:2: this is not valid JSON"},
+		{"[\n" + `{"key":"k","value":"v"}`, "bad.json:2:24: the JSON ends too early"},
+		{"[\n" + `{"key":"k","value":"v"}` + "\n" + `{"key":"l","value":"v"}]`, "bad.json:3:1: this is not valid JSON"},
+		{"[\n" + `{"key":"k","value":"v"},` + "\n]", "bad.json:2:24: this is not valid JSON"},
+		{"[]\n[]", "bad.json:2:1: more follows"},
+		{`null`, "want a JSON array, not null"},
+		{`["k"]`, `this item is "k", want {"key"`},
+		{`[{"key":"k"}]`, `bad.json:1:2: this item has no "value"`},
+		{`[{"key":"k","value":null}]`, "the value is null"},
+		{`[{"value":"v"}]`, `key "" is not allowed`},
+		{`{"key":"a","value":"1"}`, "put [ and ] around them"},
+		{`{"key":"a","value":"1","metadata":{"m":1}}` + "\n" + `{"key":"b","value":"1"}`, "put [ and ] around them"},
+		{`{"k":{"a":1}}`, `unknown field "a"`},
+		{`[{"key":"k","value":{"a":1}}]`, `bad.json:1:21: the value is {"a":1}, want a string in quotes`},
+		{"[{\"key\":\"k\",\"value\":\"caf\xe9\"}]", "the value is not UTF-8"},
+		{"[{\"key\":\"k\",\"value\":\"\",\"metadata\":\"caf\xe9\"}]", "the metadata is not UTF-8"},
 		{"{\"caf\xe9\":\"1\",\"caf\xe8\":\"2\"}", "UTF-8"},
 		{`[{"key":"k","value":"v","expiration":1800000000000}]`, "want a number of seconds"},
 		{`[{"key":"k","value":"v","expiration_ttl":253402300000}]`, "want a number of seconds"},
 		{`{"..":"v"}`, "not allowed"},
-		{`[{"key":"a","value":"v"},{"key":"b","value":"v","expirationTtl":120}]`, `record 2: unknown field "expirationTtl"`},
-		{`{"k":{"value":"v","expires":4000000000}}`, `record 1: key "k": unknown field "expires"`},
-		{`[{"key":"k","value":"v","expiration":"soon"}]`, `record 1: field "expiration"`},
-		{`[{"key":"k","value":"v","expiration":-1}]`, "want seconds"},
-		{`[{"key":"a\ud800","value":"1"},{"key":"a\udc00","value":"2"}]`, `record 1: field "key" has the unpaired surrogate \ud800`},
-		{`[{"key":"k","value":"\ud83d\ude00\\ud800\uDC00"}]`, `record 1: field "value" has the unpaired surrogate \uDC00`},
-		{`{"a":"1","a\ud800\u0041":"2"}`, `record 2: the key has the unpaired surrogate \ud800`},
-		{`{"k":"\ud800"}`, `record 1: key "k": the value has the unpaired surrogate \ud800`},
+		{array(`{"key":"a","value":"v"}`, `{"key":"b","value":"v","expirationTtl":120}`), `bad.json:3:24: unknown field "expirationTtl"`},
+		{`{"k":{"value":"v","expires":4000000000}}`, `unknown field "expires"`},
+		{`[{"key":"k","value":"v","expiration":"soon"}]`, `the expiration is "soon", want a positive number`},
+		{`[{"key":"k","value":"v","expiration":"NaN"}]`, "want a positive number"},
+		{`[{"key":"k","value":"v","expiration":-1}]`, "want a positive number"},
+		{`[{"key":"k","value":"v","base64":"yes"}]`, "want true or false"},
+		{`[{"key":"a\ud800","value":"1"},{"key":"a\udc00","value":"2"}]`, "bad.json:1:9: the key is not valid Unicode"},
+		{`[{"key":"k","value":"\ud83d\ude00\\ud800\uDC00"}]`, "the value is not valid Unicode"},
+		{`{"a":"1","a\ud800\u0041":"2"}`, "bad.json:1:10: a name is not valid Unicode"},
 		{`{"` + strings.Repeat("k", kv.MaxKey+1) + `":"v"}`, "not allowed"},
 		{`{"k":"` + strings.Repeat("v", kv.MaxValue+1) + `"}`, "a value of 26214401 bytes"},
 		{`[{"key":"k","value":"?","base64":true}]`, "illegal base64"},
@@ -335,6 +359,12 @@ func TestExpiringKeysAreLeftOut(t *testing.T) {
 		t.Errorf("got %+v, want 1 key and 2 expired ones", c)
 	}
 	wantFiles(t, export(t, a), array(stays))
+
+	dir := newDirectory(t)
+	if c := run(t, dir, source(t, "n", array(stays, soon))); c.Expired != 1 || c.At != (Position{"n", "c"}) {
+		t.Errorf("an export gives %+v, want 1 expired key, and the position of the last one in its file", c)
+	}
+	wantFiles(t, dir, array(stays))
 }
 
 // copyAndResume runs a copy of the given number of keys. If that fails, it continues from the
@@ -346,9 +376,9 @@ func copyAndResume(t *testing.T, to Destination, from []Source, keys int) (resum
 		return false
 	}
 	if dir, ok := to.(Directory); ok {
-		_, err := Open(string(dir), "")
+		_, err := open(string(dir), "")
 		wantError(t, err, "no such file")
-		_, err = Open(dir.partial(), "")
+		_, err = open(dir.partial(), "")
 		wantError(t, err, "incomplete export")
 		wantError(t, new(Copy).Run(t.Context(), dir, from), "incomplete export")
 	}
@@ -366,9 +396,9 @@ func copyAndResume(t *testing.T, to Destination, from []Source, keys int) (resum
 
 // Each request of a copy fails in turn, until the failure comes too late to hit the copy.
 func TestResumeAfterEachRequest(t *testing.T) {
-	const keys = batchKeys + 2
+	const keys = partKeys + 2
 	one := numbered(1)
-	many := numbered(batchKeys + 1)
+	many := numbered(partKeys + 1)
 	files := slices.Concat(source(t, "a", one), source(t, "b", many))
 
 	var a testAccount
@@ -381,8 +411,8 @@ func TestResumeAfterEachRequest(t *testing.T) {
 		wantFiles(t, export(t, a), one+many)
 		importRequests++
 	}
-	if importRequests != 7 {
-		t.Errorf("an import has %d requests, want 7", importRequests)
+	if importRequests != 6 {
+		t.Errorf("an import has %d requests, want 6", importRequests)
 	}
 
 	const sourcesRequests = 1 // Sources lists the namespaces before the copy begins
@@ -492,7 +522,7 @@ func TestRetries(t *testing.T) {
 				ctx, cancel := context.WithTimeoutCause(t.Context(), limit, errors.New(tt.want))
 				defer cancel()
 				began := time.Now()
-				_, err := a.write(ctx, "id", []pair{{Key: "k"}})
+				_, err := a.writer(ctx, "id")([]pair{{Key: "k"}})
 				wantError(t, err, tt.want)
 				if got, want := time.Since(began), min(tt.waits, limit); got != want {
 					t.Errorf("status %d: gave up after %v of virtual time, want %v", tt.status, got, want)

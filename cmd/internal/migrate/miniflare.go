@@ -1,14 +1,18 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"regexp"
 	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -16,7 +20,7 @@ import (
 )
 
 // indexDir is the directory in which Miniflare stores the keys of each namespace, as HASH.sqlite.
-// The values are next to it, in NAMESPACE_ID/blobs/BLOB_ID.
+// The values are next to it, in DIRECTORY/blobs/BLOB_ID.
 const indexDir = "miniflare-KVNamespaceObject"
 
 // maxState limits the values that ReadMiniflare holds in memory, in bytes.
@@ -33,39 +37,121 @@ func findMiniflare(path string) string {
 	return ""
 }
 
-// ReadMiniflare reads Miniflare's KV directory and returns its content as writes, grouped by
-// namespace ID. The keys of the writes have no namespace set. A missing directory is treated as
-// empty.
-func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, error) {
-	if dir == "" {
-		return nil, nil
+// A localNamespace is one that has keys in Miniflare's state. The state does not record its id.
+// The directory of its values has the id with "_" in the place of characters such as "<" and ":",
+// and the name of its database is a hash of the id.
+type localNamespace struct {
+	Source // its title is the name of that directory
+	hash   string
+}
+
+// hashOf returns the name of the database of the namespace with the given id. It is the id that
+// workerd derives for the Durable Object of that name.
+func hashOf(id string) string {
+	key := sha256.Sum256([]byte(indexDir))
+	half := func(text []byte) []byte {
+		mac := hmac.New(sha256.New, key[:])
+		mac.Write(text)
+		return mac.Sum(nil)[:sha256.Size/2]
 	}
-	sources, err := openMiniflare(dir)
+	first := half([]byte(id))
+	return fmt.Sprintf("%x%x", first, half(first))
+}
+
+// A State has the content of Miniflare's KV directory, as writes whose keys have no namespace.
+type State struct {
+	// Directories has the names of the directories of values, most of which are ids too.
+	Directories []string
+
+	writes map[string][]node.Write // by hash
+}
+
+// Take returns the writes of the namespace with the given id, unless they have been taken before.
+func (s State) Take(id string) []node.Write {
+	if len(s.writes) == 0 {
+		return nil
+	}
+	hash := hashOf(id)
+	defer delete(s.writes, hash)
+	return s.writes[hash]
+}
+
+// ReadMiniflare reads Miniflare's KV directory. A missing directory is treated as empty.
+func ReadMiniflare(ctx context.Context, dir string) (State, error) {
+	all, err := localNamespaces(dir)
+	if err != nil {
+		return State{}, err
+	}
+	return loadState(ctx, all, maxState)
+}
+
+// loadState reads namespaces into memory. It fails if they have more than limit bytes.
+func loadState(ctx context.Context, all []localNamespace, limit int64) (State, error) {
+	s := State{writes: make(map[string][]node.Write)}
+	held := bounded.Total{Limit: limit}
+	for _, ns := range all {
+		s.Directories = append(s.Directories, ns.Title)
+		err := ns.read(ctx, "", func(p pair) error {
+			s.writes[ns.hash] = append(s.writes[ns.hash], p.write())
+			return held.Add(len(p.Value))
+		})
+		if err != nil {
+			return State{}, fmt.Errorf("namespace %q: %w", ns.Title, err)
+		}
+	}
+	return s, nil
+}
+
+// openMiniflare returns the namespaces in dir, with their ids as titles. id may be one of them.
+func openMiniflare(dir, id string, log io.Writer) (sources []Source, err error) {
+	all, err := localNamespaces(dir)
 	if err != nil {
 		return nil, err
 	}
-	return loadWrites(ctx, sources, maxState)
+	ids := make(map[string]string) // by hash
+	for _, id := range append(configuredTexts(dir), id) {
+		ids[hashOf(id)] = id
+	}
+	for _, ns := range all {
+		if id, ok := ids[ns.hash]; ok {
+			ns.Title = id
+		} else if hashOf(ns.Title) != ns.hash {
+			ns.Title += "-" + ns.hash[:min(len(ns.hash), 8)] // several ids may share a directory
+			fmt.Fprintf(log, "warning: the local state does not record the id of one namespace, and no configuration of wrangler names it, "+
+				"so it gets the title %q; if you know the id, pass it to --namespace\n", ns.Title)
+		}
+		sources = append(sources, ns.Source)
+	}
+	return sources, nil
 }
 
-// loadWrites reads sources into memory. It fails if they have more than limit bytes.
-func loadWrites(ctx context.Context, sources []Source, limit int64) (map[string][]node.Write, error) {
-	namespaces := make(map[string][]node.Write)
-	held := bounded.Total{Limit: limit}
-	for _, s := range sources {
-		err := s.read(ctx, "", func(p pair) error {
-			w, err := p.write()
-			namespaces[s.Title] = append(namespaces[s.Title], w)
-			return cmp.Or(err, held.Add(len(w.Value)))
-		})
-		if err != nil {
-			return nil, fmt.Errorf("namespace %q: %w", s.Title, err)
+// quotedText matches a string in JSON or TOML, or a literal string in TOML.
+var quotedText = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`)
+
+// configuredTexts returns all texts in the configurations of wrangler that are in the current
+// directory, or in one above dir. The hash shows which of them are ids, so the syntax around them
+// does not matter, and neither does a file that cannot be read.
+func configuredTexts(dir string) (texts []string) {
+	dirs := []string{"."}
+	for dir, _ = filepath.Abs(dir); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		dirs = append(dirs, dir)
+	}
+	for _, dir := range dirs {
+		for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml"} {
+			config, _ := bounded.ReadRegularText(filepath.Join(dir, name), bounded.MaxConfig)
+			for _, quoted := range quotedText.FindAll(config, -1) {
+				text, err := jsontext.AppendUnquote(nil, quoted)
+				if err != nil {
+					text = quoted[1 : len(quoted)-1]
+				}
+				texts = append(texts, string(text))
+			}
 		}
 	}
-	return namespaces, nil
+	return texts
 }
 
-// openMiniflare returns the non-empty namespaces in dir, using their IDs as titles.
-func openMiniflare(dir string) (sources []Source, err error) {
+func localNamespaces(dir string) (all []localNamespace, err error) {
 	indexes, err := fs.Glob(os.DirFS(dir), indexDir+"/*.sqlite")
 	if err != nil {
 		return nil, err
@@ -79,25 +165,20 @@ func openMiniflare(dir string) (sources []Source, err error) {
 		if len(entries) == 0 {
 			continue
 		}
-		// The database does not record the namespace's ID, so find the directory that has its first
-		// value.
 		found, err := fs.Glob(os.DirFS(dir), "*/blobs/"+entries[0].blob)
 		if err != nil || len(found) == 0 {
 			return nil, fmt.Errorf("%s: the value of key %q is missing", index, entries[0].Key)
 		}
-		id, _, _ := strings.Cut(found[0], "/")
-		if slices.ContainsFunc(sources, func(s Source) bool { return s.Title == id }) {
-			return nil, fmt.Errorf("two namespaces share the directory %s; read them with 'wrangler kv bulk get'", id)
-		}
-		sources = append(sources, blobSource(dir, id, entries))
+		values, _, _ := strings.Cut(found[0], "/")
+		all = append(all, localNamespace{blobSource(dir, values, entries), strings.TrimSuffix(filepath.Base(index), ".sqlite")})
 	}
-	return sources, nil
+	return all, nil
 }
 
-// blobSource returns the namespace with the given id and entries, whose values are in files below
-// dir.
-func blobSource(dir, id string, entries []entry) Source {
-	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
+// blobSource returns the namespace with the given entries, whose values are in the directory
+// dir/values.
+func blobSource(dir, values string, entries []entry) Source {
+	return Source{Title: values, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		root, err := os.OpenRoot(dir) // prevents a symbolic link from exposing files outside dir
 		if err != nil {
 			return err
@@ -107,11 +188,13 @@ func blobSource(dir, id string, entries []entry) Source {
 			if e.Key <= after {
 				continue
 			}
-			value, err := readBlob(root, filepath.Join(id, "blobs", e.blob))
+			e.Value, err = readBlob(root, filepath.Join(values, "blobs", e.blob))
 			if err != nil {
 				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it is running", e.Key, err)
 			}
-			e.setValue(value)
+			if err := e.check(); err != nil {
+				return err
+			}
 			if err := yield(e.pair); err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -30,4 +31,50 @@ func TestBlobStaysInItsDirectory(t *testing.T) {
 	check(t, os.Symlink(file(t, "secret", "v"), dir+"/n/blobs/aa"))
 	from := blobSource(dir, "n", []entry{{pair{Key: "a"}, "aa"}})
 	wantError(t, new(Copy).Run(t.Context(), newDirectory(t), []Source{from}), "escapes")
+}
+
+// wrangler 4.86 has created this database for the id of Cloudflare's tutorial.
+func TestHashOfAnID(t *testing.T) {
+	if got, want := hashOf("<BINDING_ID>"), "cca1daf555218ea55f281d9f3f35691e845ae74056bd5ff9b727423f05a5b910"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestIDsComeFromTheConfiguration(t *testing.T) {
+	project := t.TempDir()
+	dir := project + "/.wrangler/state/v3/kv"
+	check(t, os.CopyFS(project, fstest.MapFS{
+		"wrangler.toml":  {Data: []byte("# it's here\n[[kv_namespaces]]\nid = 'app:cache'\n")},
+		"wrangler.jsonc": {Data: []byte(`{"kv_namespaces": [{"id": "\u003cID>"}]} // a comment`)},
+	}))
+	check(t, os.MkdirAll(dir+"/"+indexDir, 0o700))
+	ids := map[string]string{"plain": "plain", "app_cache": "app_cache", "app:cache": "app_cache", "<ID>": "_ID_", "a/b": "a_b", "old?": "old_"}
+	for id, values := range ids {
+		blob := hashOf(id)
+		check(t, os.MkdirAll(dir+"/"+values+"/blobs", 0o700))
+		check(t, os.WriteFile(dir+"/"+values+"/blobs/"+blob, []byte(id), 0o600))
+		index := database(t, createEntries+"; insert into _mf_entries values('k', '"+blob+"', null, null); pragma wal_checkpoint(truncate)")
+		check(t, os.Rename(index, dir+"/"+indexDir+"/"+hashOf(id)+".sqlite"))
+	}
+
+	var log strings.Builder
+	unknown := "old_-" + hashOf("old?")[:8]
+	for _, s := range must((&Path{Name: project, ID: "a/b", Log: &log}).Open()) {
+		check(t, s.read(t.Context(), "", func(p pair) error {
+			if id := string(p.Value); s.Title != id && (id != "old?" || s.Title != unknown) {
+				t.Errorf("the namespace %q has the title %q", id, s.Title)
+			}
+			return nil
+		}))
+	}
+	if strings.Count(log.String(), "warning") != 1 || !strings.Contains(log.String(), unknown) {
+		t.Errorf("got %q, want one warning about %s", &log, unknown)
+	}
+
+	state := must(ReadMiniflare(t.Context(), dir))
+	for id := range ids {
+		if ws := state.Take(id); len(ws) != 1 || string(ws[0].Value) != id || state.Take(id) != nil {
+			t.Errorf("the namespace %q starts with %v, want its own key, once", id, ws)
+		}
+	}
 }

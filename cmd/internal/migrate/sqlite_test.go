@@ -7,7 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"syscall"
 	"testing"
 
@@ -43,7 +43,7 @@ func TestReadIndexIncludesWALAndChangesNothing(t *testing.T) {
 		INSERT INTO _mf_entries VALUES ('in' || char(0) || 'WAL', 'cc', NULL, NULL);`)
 	before := directoryContents(filepath.Dir(path))
 	want := []entry{{pair{Key: "in\x00WAL"}, "cc"}, {pair{Key: "é", Expiration: 4000000000, Metadata: `{"a":1}`}, "aa"}}
-	if got, err := readIndex(path); err != nil || !slices.Equal(got, want) {
+	if got, err := readIndex(path); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("readIndex = %+v, %v, want %+v", got, err, want)
 	}
 	if !maps.Equal(before, directoryContents(filepath.Dir(path))) {
@@ -111,5 +111,5 @@ func TestMiniflareLimits(t *testing.T) {
 	wantError(t, err, "not a regular file")
 	_, err = readIndex(pipe)
 	wantError(t, err, "not a regular file")
-	wantError(t, readItems(pipe, nil), "not a regular file")
+	wantError(t, (&File{name: pipe}).readItems(nil), "not a regular file")
 }

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"hearsay/cmd/internal/migrate"
 	"hearsay/cmd/internal/proxy"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/fault"
@@ -70,8 +71,9 @@ type Gateway struct {
 	writing  [writeLocks]sync.Mutex
 	lockSeed maphash.Seed // for the hash that selects a key's lock
 
-	opening  sync.Mutex      // guards storages
-	storages map[string]bool // storage directories whose keys were already copied from Miniflare
+	opening sync.Mutex // guards storages
+	// storages has the keys of each storage directory that are still to be copied from Miniflare.
+	storages map[string]migrate.State
 
 	mu      sync.Mutex // guards the fields below, and serializes the calls of Options.Report
 	history *history
@@ -92,7 +94,7 @@ func NewGateway(opt Options) (*Gateway, error) {
 		project:  project,
 		tickets:  newTickets("hearsay-" + rand.Text() + ":"),
 		lockSeed: maphash.MakeSeed(),
-		storages: make(map[string]bool),
+		storages: make(map[string]migrate.State),
 		history:  newHistory(opt.Report),
 		limiter:  newLimiter(opt.Limits),
 	}
@@ -184,6 +186,8 @@ type message struct {
 	// Storages lists the storage directories to which Action applies. It is ignored if the message
 	// was sent through a KV binding, whose own directory is used instead.
 	Storages []string
+	// Namespaces lists the ids of the sender's namespaces. A KV binding has them in a header.
+	Namespaces []string
 }
 
 // maxMessage bounds a message, in bytes.
@@ -222,8 +226,9 @@ func (g *Gateway) serveMessage(r *http.Request) error {
 	default:
 		if storage := unescapeHeader(r, headerStorage); storage != "" {
 			m.Storages = []string{storage}
+			m.Namespaces = strings.Split(unescapeHeader(r, headerNamespaces), "\x00")
 		}
-		return g.apply(r.Context(), m.Action, m.Storages)
+		return g.apply(r.Context(), m.Action, m.Storages, m.Namespaces...)
 	}
 	return nil
 }
@@ -232,15 +237,15 @@ func (g *Gateway) serveMessage(r *http.Request) error {
 func (g *Gateway) Settle(ctx context.Context) error { return g.apply(ctx, Settle, nil) }
 
 // apply performs the action a on the given storage directories, or on all known directories if the
-// list is empty.
-func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error {
+// list is empty. The action also applies to the local keys of the namespaces with the given ids.
+func (g *Gateway) apply(ctx context.Context, a Action, storages []string, ids ...string) error {
 	if len(storages) == 0 {
 		g.opening.Lock()
 		storages = slices.Collect(maps.Keys(g.storages))
 		g.opening.Unlock()
 	}
 	for _, storage := range storages {
-		if err := g.open(ctx, storage); err != nil {
+		if err := g.open(ctx, storage, ids...); err != nil {
 			return err
 		}
 		if err := g.opt.Store.Apply(ctx, a, storage); err != nil {
@@ -254,24 +259,38 @@ func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error 
 }
 
 // open copies the keys that Miniflare has in a directory to the store, once. The Worker therefore
-// starts with the data that it would have had without hearsay.
-func (g *Gateway) open(ctx context.Context, storage string) error {
+// starts with the data that it would have had without hearsay. The directory does not reveal every
+// id, so such a namespace is copied when its id is among ids.
+func (g *Gateway) open(ctx context.Context, storage string, ids ...string) error {
 	g.opening.Lock()
 	defer g.opening.Unlock()
-	if g.storages[storage] {
-		return nil
-	}
-	if len(g.storages) == maxStorages {
-		return fmt.Errorf("the command has started Miniflare more than %d times; run fewer tests at once", maxStorages)
-	}
-	g.storages[storage] = true
-
 	ctx = context.WithoutCancel(ctx)
+	state, isOpen := g.storages[storage]
+	if !isOpen {
+		if len(g.storages) == maxStorages {
+			return fmt.Errorf("the command has started Miniflare more than %d times; run fewer tests at once", maxStorages)
+		}
+		state = g.readState(ctx, storage)
+		g.storages[storage] = state
+		ids = slices.Concat(state.Directories, ids)
+	}
+	for _, id := range ids {
+		if ws := state.Take(id); ws != nil {
+			if err := g.opt.Store.Seed(ctx, storage, id, ws); err != nil {
+				return fmt.Errorf("copy the namespace %s from %s: %w", id, storage, err)
+			}
+		}
+	}
+	return nil
+}
+
+// readState returns the keys that Miniflare has in a storage directory, or reports why it cannot.
+func (g *Gateway) readState(ctx context.Context, storage string) migrate.State {
 	dir := "" // see Call.Storage
 	if i := strings.LastIndexByte(storage, '#'); i >= 0 {
 		dir = storage[:i]
 	}
-	namespaces, err := g.project.readState(ctx, dir)
+	state, err := g.project.readState(ctx, dir)
 	if err != nil {
 		g.locked(func() {
 			g.opt.Report(Anomaly{
@@ -280,12 +299,7 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 			})
 		})
 	}
-	for id, ws := range namespaces {
-		if err := g.opt.Store.Seed(ctx, storage, id, ws); err != nil {
-			return fmt.Errorf("copy the namespace %s from %s: %w", id, storage, err)
-		}
-	}
-	return nil
+	return state
 }
 
 // locked calls f while it holds g.mu.
@@ -302,7 +316,7 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	g.calls.Add(1)
-	if err := g.open(r.Context(), c.Storage); err != nil {
+	if err := g.open(r.Context(), c.Storage, c.Namespace); err != nil {
 		return err
 	}
 

@@ -112,7 +112,11 @@ func TestGatewayBoundsBodies(t *testing.T) {
 	}
 }
 
-const stateIndex = "/miniflare-KVNamespaceObject"
+const (
+	stateIndex = "/miniflare-KVNamespaceObject"
+	// stateDatabase is that of the namespace "NS".
+	stateDatabase = stateIndex + "/c530790b34fa7fb6d570e724375cd4ffe7aac833d83fd7c99c6a71f173eebd03.sqlite"
+)
 
 // writeState creates a KV directory of Miniflare with one key.
 func writeState(t *testing.T, dir string) {
@@ -120,7 +124,7 @@ func writeState(t *testing.T, dir string) {
 	must(t, os.MkdirAll(dir+stateIndex, 0o700))
 	must(t, os.MkdirAll(dir+"/NS/blobs", 0o700))
 	must(t, os.WriteFile(dir+"/NS/blobs/ab", []byte("value"), 0o600))
-	db, err := sql.Open("sqlite", dir+stateIndex+"/a.sqlite")
+	db, err := sql.Open("sqlite", dir+stateDatabase)
 	must(t, err)
 	defer db.Close()
 	_, err = db.Exec(`pragma synchronous = off;
@@ -139,7 +143,7 @@ func TestGatewayReadsOnlyItsProject(t *testing.T) {
 	must(t, os.RemoveAll(top+"/temporary/NS")) // a test runner's directory has a database, but no values
 	must(t, os.Symlink(own, top+"/alias"))
 	// In each of these directories, one part of the state is a link to the other project.
-	links := map[string]string{"/all": "", "/index": stateIndex, "/database": stateIndex + "/a.sqlite", "/value": "/NS/blobs/ab"}
+	links := map[string]string{"/all": "", "/index": stateIndex, "/database": stateDatabase, "/value": "/NS/blobs/ab"}
 	for dir, part := range links {
 		writeState(t, own+dir)
 		must(t, os.RemoveAll(own+dir+part))

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"hearsay/cmd/internal/migrate"
-	"hearsay/node"
 )
 
 // A project is the directory below which a gateway may read wrangler's local state. Its path is
@@ -47,25 +46,25 @@ func PathInProject() (string, error) {
 	return filepath.Rel(string(root), current)
 }
 
-// readState returns the keys in Miniflare's KV directory dir, by namespace. A directory without
-// values is empty wherever it is, because test runners use temporary ones.
-func (p project) readState(ctx context.Context, dir string) (map[string][]node.Write, error) {
+// readState returns the keys in Miniflare's KV directory dir. A directory without values is
+// empty wherever it is, because test runners use temporary ones.
+func (p project) readState(ctx context.Context, dir string) (empty migrate.State, err error) {
 	if dir == "" {
-		return nil, nil
+		return empty, nil
 	}
 	dir = filepath.Clean(dir) // ".." after a link must mean the same to the check and to the reader
 	values, err := fs.Glob(os.DirFS(dir), "*/blobs/*")
 	if err != nil || len(values) == 0 {
-		return nil, err
+		return empty, err
 	}
 	databases, err := fs.Glob(os.DirFS(dir), "*/*.sqlite*")
 	if err != nil {
-		return nil, err
+		return empty, err
 	}
 	// ReadMiniflare itself keeps the files of the values inside dir.
 	for _, name := range append([]string{"."}, databases...) {
 		if err := p.checkInside(filepath.Join(dir, name)); err != nil {
-			return nil, err
+			return empty, err
 		}
 	}
 	return migrate.ReadMiniflare(ctx, dir)

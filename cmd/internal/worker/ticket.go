@@ -26,6 +26,9 @@ import (
 const (
 	// headerStorage is the request header that carries Call.Storage, percent-encoded.
 	headerStorage = "Hearsay-Storage"
+	// headerNamespaces carries the ids of all namespaces of the sender, separated by zero bytes and
+	// percent-encoded.
+	headerNamespaces = "Hearsay-Namespaces"
 	// maxTickets limits the number of announcements that are waiting for their KV calls. A call
 	// never arrives if workerd has rejected its arguments, so its announcement stays until it is
 	// evicted.

@@ -46,6 +46,7 @@ function fail(reason) {
 const USER = "core:user:";
 const VITEST_EVAL = "__VITEST_POOL_WORKERS_UNSAFE_EVAL";
 const namespaceNames = new Set();
+const namespaceIDs = new Set();
 const storages = new Set();
 const kinds = {};
 
@@ -70,6 +71,8 @@ function rewrite(config, version) {
   if (workers.length === 0) return config;
   record({ miniflare: version, namespaces: Object.fromEntries(bound.map((b) => [b.name, namespaceID(b)])) });
   for (const binding of bound) namespaceNames.add(binding.name);
+  const ids = [...new Set(bound.map(namespaceID))];
+  for (const id of ids) namespaceIDs.add(id);
   if (settings.trace) Object.assign(kinds, ...workers.map(({ worker }) => kindsOf(worker)));
   const classes = new Map(workers.map(({ name, worker }) => [name, classNames(worker)]));
 
@@ -83,7 +86,7 @@ function rewrite(config, version) {
     if (!isKV(binding)) return binding;
     const id = namespaceID(binding);
     const name = `hearsay:${id}`;
-    const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage]]
+    const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage], ["Hearsay-Namespaces", ids.join("\0")]]
       .map(([name, text]) => ({ name, value: encodeURIComponent(text) }));
     injectRequestHeaders.push({ name: "Authorization", value: authorization });
     gateways.set(name, { name, external: { address: settings.gateway, http: { injectRequestHeaders } } });
@@ -249,7 +252,7 @@ function post(message) {
       response.resume();
       response.statusCode === 200 ? resolve() : reject(new Error(`hearsay: ${response.statusMessage}`));
     });
-    request.on("error", reject).end(JSON.stringify({ ...message, storages: [...storages] }));
+    request.on("error", reject).end(JSON.stringify({ ...message, storages: [...storages], namespaces: [...namespaceIDs] }));
   });
 }
 runtime.connect((_, [, message]) => post(JSON.parse(message)));

@@ -1,0 +1,94 @@
+package migrate
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// A Path names local namespaces: a JSON file, a directory of such files, or Miniflare's state.
+type Path struct {
+	Name  string // "-" stands for Stdin
+	Stdin io.Reader
+	// Listing, if not empty, names a file with the output of 'wrangler kv key list'. It supplies the
+	// metadata and expirations that are missing from the output of 'wrangler kv bulk get'.
+	Listing string
+	// ID is one that a namespace in Miniflare's state may have, although no configuration names it.
+	ID string
+	// Log receives warnings.
+	Log io.Writer
+
+	file *File
+}
+
+// Open returns the namespaces at p. The name of a file becomes the title of its namespace, and that
+// of a pipe has no title. The caller must close p.
+func (p *Path) Open() ([]Source, error) {
+	if info, err := os.Stat(p.Name); p.Name == "-" || err != nil || !info.IsDir() {
+		return p.openFile()
+	}
+	switch dir := findMiniflare(p.Name); {
+	case p.Listing != "":
+		return nil, fmt.Errorf("%s is a directory, but --keys-file applies only to a single file", p.Name)
+	case filepath.Ext(filepath.Clean(p.Name)) == partialSuffix:
+		return nil, fmt.Errorf("%s is an incomplete export; resume it first", p.Name)
+	case dir != "":
+		return openMiniflare(dir, p.ID, p.Log)
+	}
+	names, err := fs.Glob(os.DirFS(p.Name), "*.[jJ][sS][oO][nN]")
+	var sources []Source
+	for _, name := range names {
+		if strings.HasPrefix(name, "._") { // macOS keeps the attributes of a file in these
+			continue
+		}
+		s := (&File{name: filepath.Join(p.Name, name)}).Pairs()
+		s.Title = titleOf(name)
+		sources = append(sources, s)
+	}
+	return sources, err
+}
+
+func (p *Path) openFile() (_ []Source, err error) {
+	var keys listing
+	if p.Listing != "" {
+		f, err := OpenFile(p.Listing, p.Stdin)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		if keys, err = f.readListing(maxListing); err != nil {
+			return nil, err
+		}
+	}
+	if p.file, err = OpenFile(p.Name, p.Stdin); err != nil {
+		return nil, err
+	}
+	s := p.file.pairs(keys)
+	if p.file.pipe == nil {
+		s.Title = titleOf(p.Name)
+	}
+	return []Source{s}, nil
+}
+
+// Close releases what Open has opened.
+func (p *Path) Close() {
+	if p.file != nil {
+		p.file.Close()
+	}
+}
+
+// titleOf is the inverse of fileName.
+func titleOf(path string) string {
+	title := filepath.Base(path)
+	if extension := filepath.Ext(title); strings.EqualFold(extension, ".json") {
+		title = strings.TrimSuffix(title, extension)
+	}
+	if plain, err := url.PathUnescape(title); err == nil {
+		return plain
+	}
+	return title
+}

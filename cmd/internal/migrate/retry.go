@@ -1,0 +1,77 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"hearsay/node/client"
+	"hearsay/node/kv"
+)
+
+// maxAttempts and maxPause limit the retries of a request. The pause between attempts starts at one
+// second and doubles. Together the pauses outlast Cloudflare's rate limit, which blocks a client
+// for five minutes.
+const (
+	maxAttempts = 10
+	maxPause    = 5 * time.Minute
+)
+
+// errSkipped means that the API accepted a bulk write but left out some keys.
+var errSkipped = errors.New("some keys were not written")
+
+// checkSkipped turns the results of a bulk write into one error.
+func checkSkipped(skipped []string, err error) error {
+	if len(skipped) > 0 {
+		return fmt.Errorf("%w: %q and %d others", errSkipped, skipped[0], len(skipped)-1)
+	}
+	return err
+}
+
+// apiError returns the response that err reports, or the zero Error.
+func apiError(err error) client.Error {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		return *e
+	}
+	return client.Error{}
+}
+
+// retry calls try until it succeeds, fails permanently, or has been called maxAttempts times. The
+// request must be safe to repeat.
+func (a *Account) retry(ctx context.Context, try func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := try()
+		if err == nil {
+			a.Reached = true
+		}
+		if err == nil || ctx.Err() != nil || !a.isTemporary(err, attempt) || attempt == maxAttempts {
+			return err
+		}
+		pause := min(max(time.Second<<(attempt-1), apiError(err).RetryAfter), maxPause)
+		fmt.Fprintf(a.Log, "%v; trying again in %v\n", err, pause)
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (a *Account) isTemporary(err error, attempt int) bool {
+	if silence, ok := errors.AsType[*client.NoResponseError](err); ok {
+		// Until the first response, the address may be wrong. Then only a connection that was
+		// accepted and broke gets a second chance.
+		broke := silence.Sent && !errors.Is(err, context.DeadlineExceeded)
+		return a.Reached || (broke && attempt == 1)
+	}
+	switch e := apiError(err); {
+	case e.Status == http.StatusTooManyRequests:
+		return e.Code != kv.CodeQuota // that lasts until midnight
+	case errors.Is(err, client.ErrUnconfirmed) && e.Endpoint == client.ClientPort:
+		return false // the user has chosen a level in order to get this error
+	default:
+		return e.Status >= http.StatusInternalServerError || errors.Is(err, errSkipped)
+	}
+}
