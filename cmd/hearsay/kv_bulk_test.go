@@ -93,6 +93,8 @@ func TestBulkChecksAllOfItsInputFirst(t *testing.T) {
 	if r.stdout != `{"keys":1,"expired":1}`+"\n" || !strings.Contains(r.stderr, "warning: left out 1 key") {
 		t.Errorf("with an expired key: got %+v, want it counted", r)
 	}
+	hearsayIn(t, `[{"key":"binary","value":"/w==","base64":true}]`, "kv", "bulk", "put", "-", "-n", "n").checkCode(t, exitOK)
+	checkContains(t, hearsayIn(t, `["binary","b"]`, "kv", "bulk", "get", "-", "-n", "n").stderr, "warning: 1 value may be binary")
 	for input, want := range map[string]string{`[]`: "{}\n", `["b","a"]`: `{"b":"","a":null}` + "\n"} {
 		if r := hearsayIn(t, input, "kv", "bulk", "get", "-", "-n", "n", "-o", "json"); r.stdout != want {
 			t.Errorf("bulk get of %s: got %+v, want %s", input, r, want)

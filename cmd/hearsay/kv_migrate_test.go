@@ -71,6 +71,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 		{"import cloudflare:a -n back", exitNotFound, `only ["notes"]`},
 		{"import cloudflare:a --as back -o json", exitOK, `{"namespaces":["back"],"keys":1,"expired":0}`},
 		{"key get k -n back", exitOK, "hello"},
+		{"export -", exitUsage, "new directory"},
 		{"export dump --as one", exitUsage, "--as needs one namespace"},
 		{"export dump/", exitOK, "copied 2 keys of back, notes"},
 		{"export dump", exitFailed, "does not exist yet"},

@@ -57,7 +57,7 @@ func TestOnlyAReachedAddressIsTriedAgain(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			attempts := 0
-			err := (&Account{Log: io.Discard, Reached: tt.reached}).retry(t.Context(), func() error {
+			err := (&Account{Log: io.Discard, reached: tt.reached}).Retry(t.Context(), func() error {
 				attempts++
 				return &tt.failure
 			})
@@ -105,7 +105,7 @@ func readingAtMost(a testAccount, n int) testAccount {
 	return accountThrough(func(r *http.Request) (*http.Response, error) {
 		if strings.HasSuffix(r.URL.Path, "/bulk/get") {
 			var body struct{ Keys []string }
-			if json.NewDecoder(must(r.GetBody())).Decode(&body); len(body.Keys) > n {
+			if json.NewDecoder(must(r.GetBody())).Decode(&body) != nil || len(body.Keys) > n {
 				return tooLarge.do(r)
 			}
 		}
@@ -189,17 +189,35 @@ func TestWranglerCheck(t *testing.T) {
 		want  []string // the lines after the first
 	}{
 		{[]pair{{Key: "k", Value: []byte("é"), Expiration: now.Unix() + 2*86400, Metadata: `{"n":[0.1000000000000000055,1e30,9007199254740992]}`}}, nil},
-		{[]pair{{Key: "k", Expiration: now.Unix() + 3660}}, []string{"fail after 2033-05-18T04:33:20Z"}},
-		{[]pair{{Key: "a", Metadata: `"text"`}, {Key: "b", Metadata: "1"}}, []string{`refuse the whole file because of 2 keys, such as "a"`}},
-		{[]pair{{Key: "k", Expiration: 1 << 31}}, []string{`stop with --local at the key "k"`, "fail after 2038"}},
-		{[]pair{{Key: "k", Value: []byte{0xff}, Metadata: "[9007199254740993]"}}, []string{`damage the key "k", with binary`, `damage the key "k", whose metadata`}},
+		{[]pair{{Key: "k", Expiration: now.Unix() + 3660}}, []string{"stop partway if you run it after 2033-05-18T04:33:20Z"}},
+		{[]pair{{Key: "a", Metadata: `"text"`}, {Key: "b", Metadata: "1"}}, []string{`refuse a whole file because of 2 keys, such as "a" in n.json`}},
+		{[]pair{{Key: "k", Expiration: 1 << 31}}, []string{`stop at the key "k"`, "stop partway if you run it after 2038"}},
+		{[]pair{{Key: "k", Value: []byte{0xff}, Metadata: "[9007199254740993]"}}, []string{`damage the key "k" in n.json: with --local`, `damage the key "k" in n.json: JavaScript`}},
 	} {
 		var w WranglerCheck
 		for _, p := range tt.pairs {
-			w.inspect(p)
+			w.inspect("n", p)
 		}
 		if got := strings.Split(w.Warning(now), "\n  ")[1:]; !slices.EqualFunc(got, tt.want, strings.HasPrefix) {
 			t.Errorf("%+v gives %q, want %q", tt.pairs, got, tt.want)
 		}
+	}
+}
+
+func TestAResumedExportWarnsOfAllItsKeys(t *testing.T) {
+	dir := newDirectory(t)
+	first := `{"key":"a","value":"","metadata":1}`
+	run(t, Directory(dir.partial()), source(t, "n", array(first)))
+	c := Copy{At: Position{"n", "a"}, Wrangler: new(WranglerCheck)}
+	check(t, c.Run(t.Context(), dir, source(t, "n", array(first, `{"key":"b","value":"","metadata":2}`))))
+	if got := c.Wrangler.Warning(time.Now()); !strings.Contains(got, `2 keys, such as "a"`) {
+		t.Errorf("the warning is %q, want one about both keys", got)
+	}
+}
+
+func TestListedKeysWithoutAValueAreCounted(t *testing.T) {
+	listing := file(t, "keys.json", `[{"name":"a"},{"name":"null"},{"name":"absent"}]`)
+	if c := run(t, newDirectory(t), must(open(file(t, "n.json", `{"a":"1","null":null}`), listing))); c.Keys != 1 || c.Deleted != 2 {
+		t.Errorf("got %+v, want 1 key and 2 without a value", c)
 	}
 }

@@ -91,6 +91,22 @@ func (d Directory) position(from []Source) (at Position, err error) {
 	return at, err
 }
 
+// readAll visits each pair of an incomplete export.
+func (d Directory) readAll(from []Source, visit func(title string, p pair)) error {
+	for _, s := range from {
+		err := (&File{name: d.file(s.Title)}).readPairs(nil, func(p pair) error {
+			visit(s.Title, p)
+			return nil
+		})
+		if errors.Is(err, fs.ErrNotExist) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (d Directory) end() error {
 	final := filepath.Clean(string(d))
 	if err := atomicfile.Sync(d.partial()); err != nil {

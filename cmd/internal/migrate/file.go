@@ -34,7 +34,7 @@ func OpenFile(path string, stdin io.Reader) (f *File, err error) {
 		return nil, err
 	}
 	if f.kept, err = os.CreateTemp("", "hearsay-input-"); err != nil {
-		return nil, errors.Join(fmt.Errorf("keep a copy of %s: %w", f.name, err), f.pipe.Close())
+		return nil, errors.Join(fmt.Errorf("keep a copy of %s in TMPDIR: %w", f.name, err), f.pipe.Close())
 	}
 	// Without a name, the copy disappears even if the command is killed. Windows refuses that, and
 	// leaves it to Close.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"hearsay/node/security/bounded"
 )
@@ -33,7 +35,7 @@ func (f *File) readKeys(yield func(r *reader, p pair, isObject bool) error) erro
 		if err != nil {
 			return err
 		}
-		if err := checkKey(p.Key); err != nil {
+		if err := p.check(); err != nil {
 			return r.errorf("%w", err)
 		}
 		return yield(r, p, isObject)
@@ -62,7 +64,8 @@ func (r *reader) listedKey() (p pair, err error) {
 		return err
 	})
 	if err == nil && !hasName {
-		err = r.errorf(`this item has no "name", as in the output of 'wrangler kv key list'`)
+		err = r.errorf(`this item has no "name", as in the output of 'wrangler kv key list'; ` +
+			`for a file of pairs, use jq 'map(.key)'`)
 	}
 	return p, err
 }
@@ -115,15 +118,14 @@ func (f *File) pairs(keys listing) Source {
 func (f *File) readPairs(keys listing, yield func(pair) error) error {
 	// A file that is one bare pair looks like the output of 'bulk get' for keys with the names of
 	// its fields.
-	var fields []string
-	isBarePair := keys == nil
+	isBarePair, members := keys == nil, 0
+	absent := maps.Clone(keys)
 	err := f.readItems(func(r *reader, name *string) (err error) {
 		var p pair
 		switch {
 		case name != nil:
-			if isBarePair = isBarePair && slices.Contains(pairFields, *name) && len(fields) < len(pairFields); isBarePair {
-				fields = append(fields, *name)
-			}
+			members++
+			isBarePair = isBarePair && (strings.EqualFold(*name, "name") || slices.Contains(pairFields, strings.ToLower(*name)))
 			p, err = r.bulkGetMember(*name, keys)
 		case keys != nil:
 			return r.errorf("this file is in the format of 'wrangler kv bulk put', " +
@@ -137,11 +139,17 @@ func (f *File) readPairs(keys listing, yield func(pair) error) error {
 		if err := p.check(); err != nil {
 			return r.errorf("%w", err)
 		}
+		delete(absent, p.Key)
 		return yield(p)
 	})
-	if isBarePair && slices.Contains(fields, "key") && (err != nil || slices.Contains(fields, "value")) {
-		return fmt.Errorf("%s has pairs without an array; put [ and ] around them and commas between them, "+
+	if isBarePair && members > 0 {
+		return fmt.Errorf("%s has pairs without an array; put [ and ] around them and commas between them, as 'jq --slurp' does, "+
 			"or import it with --keys-file if 'wrangler kv bulk get' printed it", f.name)
+	}
+	for key := range absent {
+		if err == nil {
+			err = yield(pair{Key: key, missing: errDeleted})
+		}
 	}
 	return err
 }
@@ -191,14 +199,18 @@ func (r *reader) optionalValue() ([]byte, error) {
 // fields reads the fields of a pair. It rejects unknown ones, because ignoring a misspelled
 // expiration would keep the key forever.
 func (r *reader) fields(p *pair) error {
-	var isBase64, hasValue bool
+	var isBase64 bool
+	seen := make([]string, 0, 4)
 	err := r.object(func(field string) (err error) {
+		if slices.Contains(seen, field) {
+			return r.errorf("this item has a second %q; put }, { between two items", field)
+		}
+		seen = append(seen, field)
 		switch field {
 		case "key":
 			p.Key, err = r.key()
 		case "value":
 			p.Value, err = r.optionalValue()
-			hasValue = true
 		case "base64":
 			isBase64, err = r.flag("base64")
 		case "expiration":
@@ -212,14 +224,14 @@ func (r *reader) fields(p *pair) error {
 		}
 		return err
 	})
-	if err == nil && !hasValue {
+	if err == nil && !slices.Contains(seen, "value") {
 		return r.errorf(`this item has no "value"`)
 	}
 	if err != nil || !isBase64 || p.Value == nil {
 		return err
 	}
 	if p.Value, err = base64.StdEncoding.AppendDecode([]byte{}, p.Value); err != nil {
-		return r.errorf("the value of key %q: %w", p.Key, err)
+		return r.errorf("the value of key %q: %w; want the alphabet with + and /, and padding with =", p.Key, err)
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func (r *reader) checkEnd(in io.Reader) error {
 		return err
 	}
 	r.at = r.InputOffset() + int64(bytes.Index(rest, text))
-	return r.errorf("more follows the end of the JSON: put all items into one array, for example with 'jq --slurp'")
+	return r.errorf("more follows the end of the JSON: put all items into one array, as 'jq --slurp' does for objects, and 'jq --slurp add' for arrays")
 }
 
 // within reads the opening bracket that comes next, and calls next until the closing one.

@@ -93,7 +93,7 @@ type Copy struct {
 	// Expired counts the keys that were skipped because they expire sooner than Workers KV allows
 	// for a write.
 	Expired int `json:"expired"`
-	// Deleted counts the keys that the source has listed, but no longer had when they were read.
+	// Deleted counts the keys that were listed but have no value, as if they were deleted meanwhile.
 	Deleted int `json:"deleted,omitempty"`
 	// Unreadable counts the keys that the source has, but does not return.
 	Unreadable int `json:"unreadable,omitempty"`
@@ -107,7 +107,7 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 	if resume {
 		i := slices.IndexFunc(from, func(s Source) bool { return s.Title == c.At.title })
 		if i < 0 {
-			return fmt.Errorf("%w: the source has no namespace %q", ErrNoResume, c.At.title)
+			return fmt.Errorf("%w: the source has no namespace %q, and --as does not give one that title", ErrNoResume, c.At.title)
 		}
 		from = from[i:]
 	}
@@ -122,6 +122,11 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 
 	if err := to.begin(ctx, all, &c.At); err != nil {
 		return err
+	}
+	if dir, ok := to.(Directory); ok && resume && c.Wrangler != nil {
+		if err := dir.readAll(all, c.Wrangler.inspect); err != nil {
+			return err
+		}
 	}
 	for i, s := range from {
 		if err := c.copyNamespace(ctx, to, s, resume && i == 0); err != nil {
@@ -171,7 +176,7 @@ func (c *Copy) copyPairs(ctx context.Context, from Source, write writer) error {
 		for _, p := range stored {
 			c.At.key = p.Key
 			if c.Wrangler != nil {
-				c.Wrangler.inspect(p)
+				c.Wrangler.inspect(from.Title, p)
 			}
 		}
 		c.Keys += len(stored)

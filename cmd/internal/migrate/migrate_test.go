@@ -323,6 +323,8 @@ func TestBadFileWritesNothing(t *testing.T) {
 		{`[{"value":"v"}]`, `key "" is not allowed`},
 		{`{"key":"a","value":"1"}`, "put [ and ] around them"},
 		{`{"key":"a","value":"1","metadata":{"m":1}}` + "\n" + `{"key":"b","value":"1"}`, "put [ and ] around them"},
+		{`{"Name":"a","Value":"1"}`, "put [ and ] around them"},
+		{`[{"key":"a","value":"1","key":"b","value":"2"}]`, `bad.json:1:25: this item has a second "key"`},
 		{`{"k":{"a":1}}`, `unknown field "a"`},
 		{`[{"key":"k","value":{"a":1}}]`, `bad.json:1:21: the value is {"a":1}, want a string in quotes`},
 		{"[{\"key\":\"k\",\"value\":\"caf\xe9\"}]", "the value is not UTF-8"},

@@ -118,7 +118,7 @@ func openMiniflare(dir, id string, log io.Writer) (sources []Source, err error) 
 		} else if hashOf(ns.Title) != ns.hash {
 			ns.Title += "-" + ns.hash[:min(len(ns.hash), 8)] // several ids may share a directory
 			fmt.Fprintf(log, "warning: the local state does not record the id of one namespace, and no configuration of wrangler names it, "+
-				"so it gets the title %q; if you know the id, pass it to --namespace\n", ns.Title)
+				"so its title here is %q; to import it under its id, pass that to --namespace\n", ns.Title)
 		}
 		sources = append(sources, ns.Source)
 	}

@@ -1,12 +1,14 @@
 package migrate
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -14,8 +16,8 @@ import (
 type Path struct {
 	Name  string // "-" stands for Stdin
 	Stdin io.Reader
-	// Listing, if not empty, names a file with the output of 'wrangler kv key list'. It supplies the
-	// metadata and expirations that are missing from the output of 'wrangler kv bulk get'.
+	// Listing, if not empty, names a file with the output of 'wrangler kv key list'. It supplies
+	// the metadata and expirations that are missing from the output of 'wrangler kv bulk get'.
 	Listing string
 	// ID is one that a namespace in Miniflare's state may have, although no configuration names it.
 	ID string
@@ -42,7 +44,8 @@ func (p *Path) Open() ([]Source, error) {
 	names, err := fs.Glob(os.DirFS(p.Name), "*.[jJ][sS][oO][nN]")
 	var sources []Source
 	for _, name := range names {
-		if strings.HasPrefix(name, "._") { // macOS keeps the attributes of a file in these
+		if other, ok := strings.CutPrefix(name, "._"); ok && slices.Contains(names, other) {
+			// macOS keeps the attributes of the other file in this one.
 			continue
 		}
 		s := (&File{name: filepath.Join(p.Name, name)}).Pairs()
@@ -54,6 +57,9 @@ func (p *Path) Open() ([]Source, error) {
 
 func (p *Path) openFile() (_ []Source, err error) {
 	var keys listing
+	if p.Listing == "-" && p.Name == "-" {
+		return nil, errors.New("standard input cannot have both the values and --keys-file; save one of them to a file")
+	}
 	if p.Listing != "" {
 		f, err := OpenFile(p.Listing, p.Stdin)
 		if err != nil {

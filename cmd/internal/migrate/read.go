@@ -33,7 +33,7 @@ func (a *Account) read(ctx context.Context, ns client.Namespace, after string, y
 	for cursor := ""; ; {
 		var page []client.Key
 		var next string
-		err := a.retry(ctx, func() (err error) {
+		err := a.Retry(ctx, func() (err error) {
 			page, next, err = a.API.List(ctx, ns.ID, "", cursor)
 			return err
 		})
@@ -58,7 +58,7 @@ func isTooLarge(err error) bool { return apiError(err).Status == http.StatusRequ
 func (a *Account) getSome(ctx context.Context, id string, keys []string, withMetadata bool) (values map[string]json.RawMessage, n int, err error) {
 	for {
 		n = min(len(keys), kv.MaxBulkKeys>>a.halvings)
-		err = a.retry(ctx, func() (err error) {
+		err = a.Retry(ctx, func() (err error) {
 			values, err = a.API.GetBulk(ctx, id, keys[:n], withMetadata)
 			return err
 		})
@@ -109,7 +109,7 @@ func (a *Account) readValues(ctx context.Context, ns client.Namespace, keys []cl
 
 // These are the reasons for which a listed key can be missing.
 var (
-	errDeleted     = errors.New("it was deleted or has expired since the listing")
+	errDeleted     = errors.New("it has no value")
 	errUnreachable = errors.New("its namespace does not support URL encoding, and its value cannot be read in bulk")
 )
 
@@ -174,7 +174,7 @@ func (a *Account) readPair(ctx context.Context, id string, k client.Key) (p pair
 	}
 	for range maxAttempts {
 		var e client.Entry
-		err := a.retry(ctx, func() (err error) {
+		err := a.Retry(ctx, func() (err error) {
 			e, err = a.API.Get(ctx, id, k.Name)
 			if err == nil && e.Version == "" { // only a node sends a version
 				e.Metadata, err = a.API.Metadata(ctx, id, k.Name)

@@ -38,13 +38,13 @@ func apiError(err error) client.Error {
 	return client.Error{}
 }
 
-// retry calls try until it succeeds, fails permanently, or has been called maxAttempts times. The
+// Retry calls try until it succeeds, fails permanently, or has been called maxAttempts times. The
 // request must be safe to repeat.
-func (a *Account) retry(ctx context.Context, try func() error) error {
+func (a *Account) Retry(ctx context.Context, try func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := try()
 		if err == nil {
-			a.Reached = true
+			a.reached = true
 		}
 		if err == nil || ctx.Err() != nil || !a.isTemporary(err, attempt) || attempt == maxAttempts {
 			return err
@@ -64,7 +64,7 @@ func (a *Account) isTemporary(err error, attempt int) bool {
 		// Until the first response, the address may be wrong. Then only a connection that was
 		// accepted and broke gets a second chance.
 		broke := silence.Sent && !errors.Is(err, context.DeadlineExceeded)
-		return a.Reached || (broke && attempt == 1)
+		return a.reached || (broke && attempt == 1)
 	}
 	switch e := apiError(err); {
 	case e.Status == http.StatusTooManyRequests:

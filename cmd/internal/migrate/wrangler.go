@@ -19,10 +19,10 @@ var limitations = [...]struct {
 	applies     func(pair) bool
 	effect, why string
 }{
-	{hasScalarMetadata, "refuse the whole file because of", "whose metadata is neither an object nor an array"},
-	{func(p pair) bool { return p.Expiration > math.MaxInt32 }, "stop with --local at", "expiring after January 2038"},
-	{func(p pair) bool { return !utf8.Valid(p.Value) }, "damage", "with binary data, if it has --local and is older than 4.125"},
-	{hasInexactNumber, "damage", "whose metadata has an integer that JavaScript rounds"},
+	{hasScalarMetadata, "refuse a whole file because of", "the metadata is neither an object nor an array"},
+	{func(p pair) bool { return p.Expiration > math.MaxInt32 }, "stop at", "with --local, an expiration must be before 19 January 2038"},
+	{func(p pair) bool { return !utf8.Valid(p.Value) }, "damage", "with --local, wrangler before 4.125 changes binary values"},
+	{hasInexactNumber, "damage", "JavaScript rounds an integer in the metadata"},
 }
 
 func hasScalarMetadata(p pair) bool {
@@ -58,11 +58,11 @@ type WranglerCheck struct {
 	earliest int64 // expiration, or 0
 }
 
-func (w *WranglerCheck) inspect(p pair) {
+func (w *WranglerCheck) inspect(title string, p pair) {
 	for i, l := range limitations {
 		if found := &w.found[i]; l.applies(p) {
 			if found.keys++; found.keys == 1 {
-				found.first = p.Key
+				found.first = fmt.Sprintf("%q in %s", p.Key, fileName(title))
 			}
 		}
 	}
@@ -77,14 +77,14 @@ func (w *WranglerCheck) Warning(now time.Time) string {
 	for i, l := range limitations {
 		switch found := w.found[i]; {
 		case found.keys == 1:
-			lines = append(lines, fmt.Sprintf("%s the key %q, %s", l.effect, found.first, l.why))
+			lines = append(lines, fmt.Sprintf("%s the key %s: %s", l.effect, found.first, l.why))
 		case found.keys > 1:
-			lines = append(lines, fmt.Sprintf("%s %d keys, such as %q, %s", l.effect, found.keys, found.first, l.why))
+			lines = append(lines, fmt.Sprintf("%s %d keys, such as %s: %s", l.effect, found.keys, found.first, l.why))
 		}
 	}
 	deadline := time.Unix(w.earliest-kv.MinTTL, 0).UTC()
 	if w.earliest != 0 && (lines != nil || deadline.Before(now.AddDate(0, 0, 1))) {
-		lines = append(lines, fmt.Sprintf("fail after %s, when the first key has less than a minute to live", deadline.Format(time.RFC3339)))
+		lines = append(lines, fmt.Sprintf("stop partway if you run it after %s: a key then has less than a minute to live", deadline.Format(time.RFC3339)))
 	}
 	if lines == nil {
 		return ""
