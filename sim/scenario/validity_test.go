@@ -69,7 +69,7 @@ func stalenessQuantile(mu, q float64) (s float64) {
 }
 
 // missedOwnWrites returns the probability that a client's last write is younger than the delay, and
-// that it has since moved an odd number of times. It writes at the rate mu, and moves at the rate m.
+// that it has since moved an odd number of times. It writes at the rate mu, and moves at rate m.
 func missedOwnWrites(mu, m float64) float64 {
 	return (1-math.Exp(-mu*delay))/2 - mu/(mu+2*m)*(1-math.Exp(-(mu+2*m)*delay))/2
 }

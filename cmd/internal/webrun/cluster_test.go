@@ -183,8 +183,8 @@ func TestStoppedRunLeavesNoFaultAndNoNamespace(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			p.post(ctx, "cluster/x", text)
-			for !has(faults, "proc.crash") {
-				time.Sleep(20 * time.Millisecond)
+			for tick := time.Tick(20 * time.Millisecond); !has(faults, "proc.crash"); {
+				<-tick
 			}
 			if closesServer {
 				s.Close()
