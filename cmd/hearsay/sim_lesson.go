@@ -143,11 +143,13 @@ func builtInLesson(name string) (*lesson.Lesson, error) {
 	return nil, usageError("there is no lesson %q; 'hearsay sim lesson' lists them%s", name, didYouMean(similar(name, names)))
 }
 
+var errDirectory = fmt.Errorf("%w, only a directory", fs.ErrNotExist)
+
 // readLessonFile returns the text of the file that an argument names. It returns fs.ErrNotExist for
 // the name of a directory, so that one cannot hide the built-in lesson of that name.
 func readLessonFile(name string) lessonFile {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		return lessonFile{name: name, err: fs.ErrNotExist}
+		return lessonFile{name: name, err: errDirectory}
 	}
 	text, err := bounded.ReadText(name, scenario.MaxBytes)
 	return lessonFile{name: name, text: text, err: err}
@@ -173,6 +175,8 @@ func (f lessonFile) compile() (*lesson.Lesson, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(name, "./"):
 		return builtInLesson(name)
+	case errors.Is(err, errDirectory):
+		return nil, usageError("%s is a directory; name the files of its lessons instead", name)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, usageError("there is no file %s; 'hearsay sim lesson init' writes one to start from", name)
 	case err != nil:

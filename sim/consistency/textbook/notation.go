@@ -91,7 +91,7 @@ func (h *History) addLine(s *scanner) error {
 		}
 		op.Client = len(h.Clients) - 1
 		h.Operations = append(h.Operations, op)
-		s.accept(",")
+		s.accept(",;")
 	}
 	return nil
 }

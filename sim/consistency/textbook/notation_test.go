@@ -41,7 +41,7 @@ func TestNotations(t *testing.T) {
 }
 
 func TestSpellingsOfTheInitialValue(t *testing.T) {
-	for _, op := range mustParse(t, "A: R(x)0 R(x)NIL R(x)⊥ R2(x)->⊥ R(x,⊥) Rx⊥").Operations {
+	for _, op := range mustParse(t, "A: R(x)0; R(x)NIL R(x)⊥ R2(x)->⊥ R(x,⊥) Rx⊥").Operations {
 		if op.Source != Initial {
 			t.Errorf("%s has the source %d, want the initial value", op.Label, op.Source)
 		}
@@ -58,7 +58,7 @@ func TestMistakes(t *testing.T) {
 		"A: Write1":            "line 1, column 5: expected an opening",
 		"A: Wx":                "line 1, column 5: expected an opening",
 		"A: |--Wx1--":          "line 1, column 12: expected a closing bar",
-		"A: W(x)1; R(x)1":      "line 1, column 9: expected a write",
+		"A: W(x)1. R(x)1":      "line 1, column 9: expected a write",
 		"A: |-Wx0-|":           "line 1, column 4: every key starts at 0",
 		"A: W(x 1)":            "line 1, column 7: expected a closing",
 		"A: W()1":              "line 1, column 6: expected a key",

@@ -66,7 +66,8 @@ lesson:
     answer: 0
     explanation: >-
       Frankfurt’s fast clock stamped “first” with 220 ms. Virginia had not received it yet, and stamped “second” with
-      59 ms. Two nodes confirmed Ann’s write, but the later timestamp wins, as in “Two clocks”.
+      59 ms. A node also confirms a write that loses there, so Ann got her quorum. But the later timestamp wins, as in
+      “Two clocks”.
 
       A writer must therefore first read from R nodes, and use a timestamp above all that it finds. With this and the
       write-back, each key is linearizable. The algorithm is called ABD, after its authors.

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
-import { button, sees, settled, visit } from "./harness.js";
+import { button, digest, sees, settled, visit } from "./harness.js";
 
 const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")));
 const projector = { viewport: { width: 1280, height: 720 } };
@@ -96,4 +96,31 @@ test("with all the text in view, Page Up also undoes a scroll", async (t) => {
   assert((await scrolled()) > 0, "Page Down skips the explanation");
   await slideAfter(page, "PageUp");
   assert.equal(await scrolled(), 0);
+});
+
+test("clicks wait for a run that is still loading, and a click repeats a failed download", async (t) => {
+  const page = await visit(t, "", { ...projector, expected: /ERR_FAILED/, serviceWorkers: "block" });
+  let hold;
+  await page.route("**/engine.wasm.gz", (route) => hold(route));
+  const download = () => new Promise((resolve) => (hold = resolve));
+  const [first] = await Promise.all([download(), page.goto(new URL("?present#the-reload?slide=7", page.url()).href)]);
+  await page.locator("h1").waitFor();
+  await first.abort();
+  await sees(page, /Check your connection/);
+
+  const [second] = await Promise.all([download(), page.keyboard.press("PageDown")]);
+  for (const key of ["PageUp", "PageUp", "PageDown"]) await page.keyboard.press(key);
+  await second.continue();
+  await page.waitForURL(/#the-reload\?slide=6$/);
+});
+
+test("Page Up returns to the presenter's own run in the sandbox", async (t) => {
+  const page = await visit(t, "?present#sandbox", projector);
+  await button(page, "Inject").click();
+  await slideAfter(page);
+  await slideAfter(page, "End");
+  const own = await digest(page);
+  assert.equal((await slideAfter(page, "PageDown")).page, "break-it");
+  await slideAfter(page, "PageUp");
+  assert.equal(await digest(page), own);
 });

@@ -53,6 +53,7 @@ test("the actions in a sandbox survive a look at another task and at a solution"
   await page.goBack();
   await actions(page).waitFor();
   assert.equal(await digest(page), own);
+  await sees(tasks(page), "Task 1 of"); // although this attempt has solved it
 });
 
 test("a task is solved only if Ken gets no old page, and it names the cost", async (t) => {
@@ -88,8 +89,8 @@ test("a node that has changed since it responded says what it has told", async (
   const page = await visit(t, "#enough-replicas?setting=w1-r5");
   await idle(page);
   await press(page, "To the end");
-  await sees(onMap(page, "Tokyo"), "Ken got “old”");
-  assert.doesNotMatch(await onMap(page, "Virginia").innerText(), /Ken got/);
+  await sees(onMap(page, "Tokyo"), "told Ken “old”");
+  assert.doesNotMatch(await onMap(page, "Virginia").innerText(), /told Ken/);
 });
 
 test("two sites on one host keep their own progress", async (t) => {

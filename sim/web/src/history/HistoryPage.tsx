@@ -93,7 +93,8 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   }
   const isBusy = !verdicts && !error;
   // A mistake in the presenter's own text keeps the page, but a failed download of the engine does not.
-  useDeck({ forward: () => isBusy || (error ? !example : ending.forward()), back: () => isBusy || back() });
+  const forward = () => (error ? !example : ending.forward());
+  useDeck({ forward: () => (isBusy ? "wait" : forward()), back: () => (isBusy ? "wait" : back()) });
   function onward() {
     if (shown < decisive)
       return (

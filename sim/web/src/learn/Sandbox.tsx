@@ -11,10 +11,10 @@ import { Actions } from "./Actions";
 import { amount, Badges, describeCosts, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
 import { settingOf, isRecorded, record, useRun, type Recorded } from "./run";
 import { Stage } from "./Stage";
-import { Tasks } from "./Tasks";
+import { Tasks, useFirstTask } from "./Tasks";
 
 export function Sandbox({ lesson, request, heading, next }: ViewProps) {
-  const run = useRun(lesson, request, "pause");
+  const run = useRun(lesson, { ...request, task: useFirstTask(lesson, request) }, "pause");
   useSteps(run);
   const setting = settingOf(run);
   // The comparison needs one run per model, so it is computed only while it is open.

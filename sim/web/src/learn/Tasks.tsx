@@ -4,19 +4,32 @@ import { useRef, useState } from "preact/hooks";
 import { Onward } from "../course/navigation";
 import type { Stop } from "../course/outline";
 import { useFinish, useProgress } from "../course/progress";
-import type { Request } from "../engine";
+import type { Lesson, Request } from "../engine";
 import { useAnnouncement } from "../status";
 import { textOfVerdict } from "./Actions";
 import { Fold } from "./parts";
 import type { Recorded } from "./run";
 
+const progressId = (lesson: Lesson, task: number) => `${lesson.id}/${lesson.tasks![task].id}`;
+
+/** Returns the task with which a sandbox begins: that of its link, or else the first that is not finished. */
+export function useFirstTask(lesson: Lesson, { task }: Request): number | undefined {
+  const finished = useProgress();
+  if (!lesson.tasks) return undefined;
+  if (task !== undefined && task < lesson.tasks.length) return task;
+  return Math.max(0, [...lesson.tasks.keys()].findIndex((i) => !finished.has(progressId(lesson, i))));
+}
+
+/** The learner's latest attempt at each task. A new one starts from the untouched story, so that one solution cannot spoil the next. */
+const attempts = new Map<string, Request>();
+
 export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   const { lesson } = run;
   const tasks = lesson.tasks!;
   const finished = useProgress();
-  const idOf = (i: number) => `${lesson.id}/${tasks[i].id}`;
+  const idOf = (i: number) => progressId(lesson, i);
   const isOpen = (i: number) => !finished.has(idOf(i));
-  const [current, setCurrent] = useState(Math.max(0, [...tasks.keys()].findIndex(isOpen)));
+  const current = run.request.task!;
   const [revealed, setRevealed] = useState(false);
   const statement = useRef<HTMLDivElement>(null);
   const beginning = useRef(false);
@@ -31,18 +44,15 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
     .map((i) => (current + 1 + i) % tasks.length)
     .find((i) => i !== current && isOpen(i));
 
-  // Each task has its own attempt, which starts from the untouched story, so that one solution cannot spoil the next.
-  const attempts = useRef<Partial<Request>[]>([]);
   function keepAttempt() {
-    if (!revealed && !beginning.current) attempts.current[current] = run.wanted;
+    if (!revealed && !beginning.current) attempts.set(idOf(current), run.wanted);
   }
   async function begin(i: number) {
     keepAttempt();
     beginning.current = true;
-    const loaded = await run.load({ setting: undefined, actions: [], ...attempts.current[i] }, "pause", Infinity);
+    const loaded = await run.load({ setting: undefined, actions: [], ...attempts.get(idOf(i)), task: i }, "pause", Infinity);
     beginning.current = false;
     if (!loaded) return;
-    setCurrent(i);
     setRevealed(false);
     statement.current!.focus();
   }

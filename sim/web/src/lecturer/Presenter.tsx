@@ -5,33 +5,64 @@ import { contentsPage, type Outline, type Stop } from "../course/outline";
 import { toHash } from "../learn/link";
 import { partsOf } from "../learn/order";
 import type { Run } from "../learn/run";
-import { lastSlide, shownDeck, withSlide } from "./deck";
+import { lastSlide, shownDeck, withSlide, type Moved } from "./deck";
 import { switchTo } from "./mode";
 
-let neighbours: { previous?: Stop; next?: Stop } = {};
+/** Is undefined from the moment at which a key leaves a page until the next one is shown. */
+let neighbours: { previous?: Stop; next?: Stop } | undefined = {};
+/** The address at which Page Down has left each page, which may have the presenter's own actions. */
+const leftAt = new Map<Stop, string>();
+let shownStop: Stop | undefined;
 
 /** Tells the presenter's keys where in the course the shown page is. */
 export function useNeighbours(outline?: Outline, stop?: Stop) {
   useLayoutEffect(() => {
-    if (!outline || !stop) return;
-    const pages = outline.stops.length > 1 ? [contentsPage, ...outline.stops] : outline.stops;
-    const i = pages.indexOf(stop);
+    const stops = outline?.stops ?? [];
+    const pages = stops.length > 1 ? [contentsPage, ...stops] : stops;
+    const i = stop ? pages.indexOf(stop) : NaN;
+    shownStop = stop;
     neighbours = { previous: pages[i - 1], next: pages[i + 1] };
     return () => void (neighbours = {});
   }, [outline, stop]);
 }
 
-function forward() {
-  const { next } = neighbours;
-  if (!shownDeck()?.forward() && next) location.hash = next.id;
+function leaveFor(address: string) {
+  neighbours = undefined;
+  location.hash = address;
 }
 
-function back() {
+function forward(): Moved {
+  if (!neighbours) return "wait";
+  const moved = shownDeck()?.forward();
+  if (moved || !neighbours.next) return moved ?? false;
+  leftAt.set(shownStop!, location.hash);
+  leaveFor(neighbours.next.id);
+  return true;
+}
+
+function back(): Moved {
+  if (!neighbours) return "wait";
+  const moved = shownDeck()?.back();
   const { previous } = neighbours;
-  if (shownDeck()?.back() || !previous) return;
+  if (moved || !previous) return moved ?? false;
   const { id, lesson } = previous;
-  const lastPart = lesson?.kind === "lesson" ? toHash({ lesson: id, seed: 1, ...partsOf(lesson).at(-1)!.run }) : `#${id}`;
-  location.hash = withSlide(lastPart, lastSlide);
+  const lastPart =
+    lesson?.kind === "lesson" ? toHash({ lesson: id, seed: 1, ...partsOf(lesson).at(-1)!.run }) : `#${id}`;
+  leaveFor(withSlide(leftAt.get(previous) || lastPart, lastSlide));
+  return true;
+}
+
+/** The clicks that wait for a run to load. None is dropped, unless a key is held. */
+const waiting: (() => Moved)[] = [];
+const maxWaiting = 4;
+
+function perform(move: () => Moved) {
+  if (waiting.length < maxWaiting && waiting.push(move) === 1) performWaiting();
+}
+
+function performWaiting() {
+  if (waiting[0]() !== "wait") waiting.shift();
+  if (waiting.length > 0) requestAnimationFrame(performWaiting);
 }
 
 function guess(key: string) {
@@ -81,13 +112,13 @@ export function Presenter() {
       keys: ["PageDown", "ArrowRight"],
       names: ["Page Down", "→"],
       text: "Next slide",
-      act: forward,
+      act: () => perform(forward),
     },
     {
       keys: ["PageUp", "ArrowLeft"],
       names: ["Page Up", "←"],
       text: "Previous slide",
-      act: back,
+      act: () => perform(back),
     },
     {
       keys: [..."123456789"],

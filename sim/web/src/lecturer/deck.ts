@@ -7,11 +7,14 @@ import { setAddress } from "../learn/link";
 import type { Run } from "../learn/run";
 import { mode } from "./mode";
 
+/** Whether a move has stayed within its page, or has to be repeated once the page has loaded its run. */
+export type Moved = boolean | "wait";
+
 export interface Deck {
   /** Shows the next slide. It returns false at the end of the page. */
-  forward: () => boolean;
+  forward: () => Moved;
   /** Undoes `forward`. It returns false at the beginning of the page. */
-  back: () => boolean;
+  back: () => Moved;
   run?: Run;
 }
 
@@ -82,7 +85,7 @@ export function ScrolledDeck() {
  * window. `forward` scrolls until that button is in view and then clicks it, and `back` undoes one such scroll.
  * The scrolls are forgotten when `slide` changes.
  */
-export function useOnward(selector: string | undefined, slide: unknown): Deck {
+export function useOnward(selector: string | undefined, slide: unknown) {
   const scrolled = useRef<{ scroller: Element; top: number }[]>([]);
   useLayoutEffect(() => void (scrolled.current = []), [slide]);
   function forward() {

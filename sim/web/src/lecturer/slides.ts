@@ -4,7 +4,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Request } from "../engine";
 import { stopsOf } from "../learn/captions";
 import { isRecorded, type Recorded, type Run } from "../learn/run";
-import { lastSlide, noteSlide, requestedSlide, useDeck, useOnward } from "./deck";
+import { lastSlide, noteSlide, requestedSlide, useDeck, useOnward, type Moved } from "./deck";
 import { mode } from "./mode";
 import type { Panel } from "./Panels";
 
@@ -58,18 +58,24 @@ export function useSlides(run: Run, { slides, onward, retreat }: Part): Shown {
   }
   const turnsText = (step: number) => current >= 0 && slides[current + step]?.time === time;
 
-  function forward(): boolean {
+  const hasFailed = !run.busy && !isRecorded(run);
+  function forward(): Moved {
     const following = slides.findIndex((s) => s.time > time);
-    if (turnsText(1) && !hasAllText()) show(current + 1);
-    else if (run.busy) return true;
+    if (hasFailed) run.load({}, "wait");
+    else if (pending !== undefined) return "wait";
+    else if (turnsText(1) && !hasAllText()) show(current + 1);
+    else if (run.busy) return "wait";
     else if (following >= 0) show(following, run.advance);
     else return ending.forward();
     return true;
   }
-  function back(): boolean {
+  function back(): Moved {
+    if (hasFailed) return false;
+    if (pending !== undefined) return "wait";
     const preceding = slides.findLastIndex((s) => s.time < time || (run.playing && s.time === time));
     if (turnsText(-1) && !hasAllText()) show(current - 1);
-    else if ((run.busy && isRecorded(run)) || ending.back()) return true;
+    else if (run.busy) return "wait";
+    else if (ending.back()) return true;
     else if (preceding >= 0) show(preceding);
     else if (!retreat) return false;
     else {
@@ -80,15 +86,19 @@ export function useSlides(run: Run, { slides, onward, retreat }: Part): Shown {
   }
   useDeck({ forward, back, run });
 
+  // Between two slides, the address has the earlier one.
+  const noted = resting >= 0 || run.playing ? current : slides.findLastIndex((s) => s.time < time && !s.panel);
   useLayoutEffect(() => {
     if (mode !== "present" || run.busy || !isRecorded(run)) return;
     if (pending !== undefined) show(Math.min(pending, slides.length - 1));
-    else if (current >= 0) noteSlide(current);
+    else if (noted >= 0) noteSlide(noted);
     setPending(undefined);
-  }, [current, pending, run.busy, run.recording]);
+  }, [noted, pending, run.busy, run.recording]);
 
   const turn = (step: number) => (turnsText(step) ? () => show(current + step) : undefined);
-  return { ...slides[current], previous: turn(-1), next: turn(1) };
+  // Until the run is there, the first sentence of the story would pretend to be the requested slide.
+  const early = pending === undefined ? current : Math.min(pending, slides.length - 1);
+  return { ...slides[early], previous: turn(-1), next: turn(1) };
 }
 
 /** Presents the run of a sandbox or a game. */
