@@ -269,7 +269,6 @@ func newChaosHeal(ports *address) *cobra.Command {
 func newChaosList(ports *address) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
-		Aliases: []string{"rules"},
 		Short:   "List the active faults",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {

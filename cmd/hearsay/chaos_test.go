@@ -46,12 +46,6 @@ func TestChaosRunListsRealFaults(t *testing.T) {
 	}
 }
 
-func TestChaosRulesIsList(t *testing.T) {
-	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults are active.\n" {
-		t.Errorf("chaos rules prints %q, want the empty list of faults", out)
-	}
-}
-
 func TestChaosOnAll(t *testing.T) {
 	t.Setenv("HEARSAY_ADMIN", startDev(t, 2, 1).URL())
 	for _, tt := range []struct{ command, want string }{

@@ -99,9 +99,6 @@ func (r *run) poll(ctx context.Context, machine int) {
 		page, err := r.cluster.Nodes[machine].arrivals(ctx, n.next)
 		answered := r.now()
 		switch {
-		case err == nil && page.Uptime == 0 && page.Next > 0:
-			r.audit.report(r.cluster.Nodes[machine].Name + " runs an older build of hearsay, which this command cannot measure: restart it")
-			return
 		case err != nil, page.Began.IsZero(): // it is down, or has not finished starting
 			n.lag.Store(0)
 			return
