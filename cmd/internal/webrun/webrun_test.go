@@ -203,9 +203,10 @@ func TestCommandGetsFixedArgumentsAndNothingOfTheServer(t *testing.T) {
 }
 
 func TestOnlyASimulationHasTheLowestPriority(t *testing.T) {
+	const niceness = `ps -o nice= -p $$ 2>/dev/null || nice` // slim images lack ps, and the nice of macOS needs a command
 	// The server lowers the priority before it reads the first line, and this one exceeds the pipe.
-	p := serve(t, script(t, `head -c 200000 /dev/zero | tr '\0' x >&2; ps -o nice= -p $$`))
-	own := strings.TrimSpace(string(sim.Must(exec.Command("ps", "-o", "nice=", "-p", fmt.Sprint(os.Getpid())).Output())))
+	p := serve(t, script(t, `head -c 200000 /dev/zero | tr '\0' x >&2; `+niceness))
+	own := strings.TrimSpace(string(sim.Must(exec.Command("sh", "-c", niceness).Output())))
 	for _, tt := range []struct{ mode, want string }{{"simulate", "19"}, {"preview", "19"}, {"cluster", own}} {
 		if got := strings.TrimSpace(p.mustPass(tt.mode+"/x", quick).output); got != tt.want {
 			t.Errorf("%s runs with the niceness %s, want %s", tt.mode, got, tt.want)
