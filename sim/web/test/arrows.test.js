@@ -1,4 +1,5 @@
 // Checks the diagram of every run of the course: it keeps the order of events, and no label hides the head of an arrow.
+// Without MODES=all, the heads are checked in a sample of the runs.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -62,7 +63,7 @@ test("no diagram reorders events, whatever its width", async (t) => {
 test("on a wide screen, no label hides the head of an arrow", async (t) => {
   const page = await visit(t, "", { viewport: { width: 1280, height: 720 } });
   const faults = [];
-  for (const { lesson, hash } of runs) {
+  for (const { lesson, hash } of runs.filter((_, i) => process.env.MODES === "all" || i % 4 === 0)) {
     const previous = await page.locator("h1").elementHandle();
     await page.evaluate((to) => (location.hash = to), hash);
     await previous.waitForElementState("hidden");
