@@ -13,6 +13,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
@@ -157,12 +158,10 @@ func newTicker(cmd *cobra.Command) func(format string, args ...any) {
 	}
 }
 
-// plural returns n followed by the noun, as in "1 key" or "2 keys".
+// plural returns n followed by the noun, as in "1 key" or "2000 keys". Unlike english.Plural, it
+// groups no digits, so that scripts can read the number.
 func plural[N int | uint64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return fmt.Sprintf("%d %s", n, english.PluralWord(int(n), noun, ""))
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }

@@ -3,6 +3,8 @@ package scenario
 import (
 	"fmt"
 	"strings"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 // Suggest returns the end of an error message about an unknown name. It suggests a similar name, or
@@ -68,12 +70,9 @@ func oneOf(words []string) string {
 	if words[0] == "" {
 		words = words[1:]
 	}
-	if len(words) == 1 {
-		return words[0]
-	}
 	const mostListed, examples = 60, 8 // the names of all events, faults or metrics fit, but not those of hundreds of regions
 	if len(words) > mostListed {
 		return fmt.Sprintf("%s or one of %d more", strings.Join(words[:examples], ", "), len(words)-examples)
 	}
-	return strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
+	return english.WordSeries(words, "or")
 }

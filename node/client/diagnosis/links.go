@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/node/client"
 	"hearsay/store"
 )
@@ -84,7 +86,7 @@ func describeBacklog(b client.Backlog) string {
 	} else if b.Snapshots > 1 {
 		parts = append(parts, fmt.Sprintf("the rest of %d snapshots", b.Snapshots))
 	}
-	return List(parts)
+	return english.WordSeries(parts, "and")
 }
 
 func formatRate(bytesPerSecond float64) string {

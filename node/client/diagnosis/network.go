@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/node/client"
 )
 
@@ -205,7 +207,7 @@ func (n network) explain() (sentences []string) {
 		for _, part := range parts {
 			sides = append(sides, "("+strings.Join(part, ", ")+")")
 		}
-		sentences = append(sentences, "The sides are "+List(sides)+".")
+		sentences = append(sentences, "The sides are "+english.WordSeries(sides, "and")+".")
 		sentences = append(sentences, "Each side of the partition still serves reads and accepts writes. "+
 			"If both sides write the same key, the earlier write is lost when the partition heals.")
 	}

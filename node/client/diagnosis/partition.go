@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/node/client"
 )
 
@@ -58,7 +60,8 @@ func (c Status) explainSides() (lines []string) {
 	sides := c.sides()
 	for i, s := range sides {
 		if !slices.ContainsFunc(sides[:i], s.mirrors) {
-			lines = append(lines, fmt.Sprintf("%s %s not reached %s.", c.list(s.nodes), Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable()))
+			lines = append(lines, fmt.Sprintf("%s %s not reached %s.",
+				c.list(s.nodes), english.PluralWord(len(s.nodes), "has", "have"), s.view.DescribeUnreachable()))
 		}
 		explanation, responded := c.explain(s)
 		lines = append(lines, explanation...)
@@ -73,7 +76,8 @@ func (c Status) explainSides() (lines []string) {
 	if c.detoursReach(running) {
 		outcome = "Writes take a detour through other nodes, but those at level all can fail until that is repaired."
 	}
-	conclusion := fmt.Sprintf("%s %s running, so the network is partitioned. %s", c.list(running), Agree(running, "is", "are"), outcome)
+	conclusion := fmt.Sprintf("%s %s running, so the network is partitioned. %s",
+		c.list(running), english.PluralWord(len(running), "is", "are"), outcome)
 	return append([]string{conclusion}, lines...)
 }
 
@@ -110,7 +114,8 @@ func (c Status) arrivesByDetour(m client.Member) bool {
 // their names.
 func (c Status) explain(s side) (lines, running []string) {
 	if !s.view.ReachesMajority() {
-		lines = append(lines, fmt.Sprintf("%s %s %s.", c.list(s.nodes), Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
+		lines = append(lines, fmt.Sprintf("%s %s %s.",
+			c.list(s.nodes), english.PluralWord(len(s.nodes), "reaches", "reach"), s.view.DescribeMinority()))
 	}
 
 	var silent, departed []string
@@ -125,14 +130,14 @@ func (c Status) explain(s side) (lines, running []string) {
 		}
 	}
 	if len(departed) > 0 {
-		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
+		lines = append(lines, english.WordSeries(departed, "and")+" left this cluster in a recovery, and will not return.")
 	}
 
 	// Departed members do not count as lost. They already form a recovered cluster, which a second
 	// recovery would compete with.
 	majorityIsLost := len(s.view.Members)-len(silent) < s.view.Majority()
-	namesAre := List(silent) + " " + Agree(silent, "is", "are")
-	theyAre := Agree(silent, "it is", "they are")
+	namesAre := english.WordSeries(silent, "and") + " " + english.PluralWord(len(silent), "is", "are")
+	theyAre := english.PluralWord(len(silent), "it is", "they are")
 	switch {
 	case len(silent) == 0:
 	case s.view.ReachesMajority():
@@ -155,7 +160,7 @@ const maxListed = 4
 // eu-west and us-east".
 func (c Status) list(labels []string) string {
 	if len(labels) <= maxListed {
-		return List(labels)
+		return english.WordSeries(labels, "and")
 	}
 	if len(labels) == len(c.Nodes) {
 		return fmt.Sprintf("All %d nodes", len(labels))
@@ -166,7 +171,7 @@ func (c Status) list(labels []string) string {
 			regions = append(regions, n.Region)
 		}
 	}
-	return fmt.Sprintf("%d nodes in %s", len(labels), List(regions))
+	return fmt.Sprintf("%d nodes in %s", len(labels), english.WordSeries(regions, "and"))
 }
 
 // label returns the name of n for a sentence. If n is not a member but has the name of one, label

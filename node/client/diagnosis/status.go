@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/store"
@@ -250,7 +252,7 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	}
 	switch missing := missingGrantors(s); {
 	case len(missing) > 0 && n.knowsCluster():
-		all = append(all, "serves stale reads, because it does not reach "+List(missing))
+		all = append(all, "serves stale reads, because it does not reach "+english.WordSeries(missing, "and"))
 	case s.Consistency == "stale" && s.NotReady == "":
 		all = append(all, "serves stale reads, because it has no lease from its region")
 	}

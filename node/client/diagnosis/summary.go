@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/store"
@@ -181,11 +183,11 @@ func (s *Summary) countNodes() string {
 	asked := s.names(Ready, NotReady, Down)
 	peers := s.names(Connected, NotConnected)
 	if len(asked) == 1 && len(peers) > 0 {
-		noun := Agree(peers, "peer", "peers")
+		noun := english.PluralWord(len(peers), "peer", "peers")
 		return fmt.Sprintf("%s is connected to %d of %d %s.", asked[0], len(s.names(Connected)), len(peers), noun)
 	}
 	all := slices.Concat(asked, peers)
-	return fmt.Sprintf("%d of %d %s ready.", len(s.names(Ready)), len(all), Agree(all, "node", "nodes"))
+	return fmt.Sprintf("%d of %d %s ready.", len(s.names(Ready)), len(all), english.PluralWord(len(all), "node", "nodes"))
 }
 
 // describeUnreachable names the members that the largest side does not reach, except for those that
@@ -216,10 +218,10 @@ func subject(names []string, plural string) string {
 	if len(names) > maxNamed {
 		return fmt.Sprintf("%d %s", len(names), plural)
 	}
-	return List(names)
+	return english.WordSeries(names, "and")
 }
 
 // subjectIs returns subject, followed by "is" or "are".
 func subjectIs(names []string, plural string) string {
-	return subject(names, plural) + Agree(names, " is", " are")
+	return subject(names, plural) + english.PluralWord(len(names), " is", " are")
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/sim/consistency"
 	"hearsay/store"
 )
@@ -184,13 +186,13 @@ func (r *Result) step(op consistency.Op) (s Step) {
 // String describes the findings and the first lost update in lines for a terminal.
 func (r *Result) String() string {
 	var t table
-	fmt.Fprintf(&t, "The application sent %s, of which %d failed", plural(r.Requests, "request"), r.Failed)
+	fmt.Fprintf(&t, "The application sent %s, of which %d failed", english.Plural(r.Requests, "request", ""), r.Failed)
 	if r.Applied > 0 {
-		fmt.Fprintf(&t, ", including %s that took effect", plural(r.Applied, "write"))
+		fmt.Fprintf(&t, ", including %s that took effect", english.Plural(r.Applied, "write", ""))
 	}
 	t.WriteString(".\n")
 	for _, name := range slices.Sorted(maps.Keys(r.Faults)) {
-		t.row("injected", "%s: %s", name, plural(r.Faults[name], "request"))
+		t.row("injected", "%s: %s", name, english.Plural(r.Faults[name], "request", ""))
 	}
 	for i, f := range r.Findings {
 		t.finding(anomalies[i].label, f)
@@ -245,11 +247,4 @@ func (t *table) step(role string, s Step) {
 	if s.Version != "" {
 		t.row("", "  version %s", s.Version)
 	}
-}
-
-func plural(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
 }

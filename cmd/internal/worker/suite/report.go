@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 )
@@ -102,13 +104,14 @@ func (r *Report) Err() error {
 	}
 	var reasons []string
 	if len(r.Broken) > 0 {
-		reasons = append(reasons, count(len(r.Broken), "failure")+" without any stale read (--verbose shows the output of the tests)")
+		failures := english.Plural(len(r.Broken), "failure", "")
+		reasons = append(reasons, failures+" without any stale read (--verbose shows the output of the tests)")
 	}
 	if n := causes[Lasting]; n > 0 {
-		reasons = append(reasons, count(n, "cause")+" of lasting damage")
+		reasons = append(reasons, english.Plural(n, "cause", "")+" of lasting damage")
 	}
 	if n := causes[LetIn]; n > 0 {
-		reasons = append(reasons, count(n, "cause")+" of requests that are let in")
+		reasons = append(reasons, english.Plural(n, "cause", "")+" of requests that are let in")
 	}
 	notes := causes[Note] + min(len(r.Unexplained), 1) // all unexplained failures share one note
 	switch c := r.Coverage; {
@@ -116,7 +119,7 @@ func (r *Report) Err() error {
 		return errors.New("found " + strings.Join(reasons, ", and "))
 	case !r.Strict: // only --strict fails for the reasons below
 	case notes > 0:
-		return errors.New("--strict: found " + count(notes, "note"))
+		return errors.New("--strict: found " + english.Plural(notes, "note", ""))
 	case c == nil || c.requests() == 0:
 		return errors.New("--strict: no request was checked")
 	case c.incomplete() != "":
@@ -304,5 +307,5 @@ func (r *run) summary() string {
 	case len(r.results) == 0:
 		outcome = "The command passed"
 	}
-	return fmt.Sprintf("%s, with %s in %.1f s.", outcome, count(r.calls, "KV call"), r.took.Seconds())
+	return fmt.Sprintf("%s, with %s in %.1f s.", outcome, english.Plural(r.calls, "KV call", ""), r.took.Seconds())
 }

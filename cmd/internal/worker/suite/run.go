@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
@@ -295,7 +297,7 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c co
 	for {
 		select {
 		case <-tick:
-			s.Progress(fmt.Sprintf("  %s so far, after %v", count(g.Calls(), "KV call"), time.Since(began).Round(time.Second)))
+			s.Progress(fmt.Sprintf("  %s so far, after %v", english.Plural(g.Calls(), "KV call", ""), time.Since(began).Round(time.Second)))
 		case err := <-done:
 			r.took = time.Since(began)
 			r.passed = err == nil

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
@@ -156,7 +158,7 @@ func (s *Search) lagRequests(ctx context.Context) error {
 			break
 		}
 		p, left := todo.next()
-		announcement := fmt.Sprintf("Run %d of about %d lags %s.", runs+1, runs+left, count(len(p.trials), "request"))
+		announcement := fmt.Sprintf("Run %d of about %d lags %s.", runs+1, runs+left, english.Plural(len(p.trials), "request", ""))
 		r, err := s.rerun(ctx, p, announcement)
 		if err != nil {
 			return err
@@ -201,7 +203,7 @@ func (s *Search) repeat(ctx context.Context) error {
 		}
 		p.trials[lag.Target] = trial{Lag: lag, profile: s.Profiles[len(s.Profiles)-1]}
 	}
-	r, err := s.rerun(ctx, p, fmt.Sprintf("The next run lags %s.", count(len(p.trials), "request")))
+	r, err := s.rerun(ctx, p, fmt.Sprintf("The next run lags %s.", english.Plural(len(p.trials), "request", "")))
 	if err == nil {
 		s.examine(r)
 	}
@@ -228,7 +230,7 @@ func (s *Search) injectFaults(ctx context.Context) error {
 		if len(p.faultAt) == 0 {
 			continue
 		}
-		r, err := s.rerun(ctx, p, fmt.Sprintf("The next run injects the fault %s into %s.", name, count(len(p.faultAt), "test")))
+		r, err := s.rerun(ctx, p, fmt.Sprintf("The next run injects the fault %s into %s.", name, english.Plural(len(p.faultAt), "test", "")))
 		if err != nil {
 			return err
 		}
