@@ -15,30 +15,10 @@ import (
 )
 
 const (
-	logHeader = "time,region,op,key,size\n"
-	replays   = far + "time: {formed: true}\nworkload: {replay: log.csv}\n"
+	replays = far + "time: {formed: true}\nworkload: {replay: log.csv}\n"
 
 	unwrittenKeys = "keys that are not written"
 )
-
-// writeLog returns a directory with the file log.csv.
-func writeLog(t testing.TB, log string) scenario.Logs {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "log.csv"), []byte(log), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return scenario.Logs{Dir: dir}
-}
-
-func replayCase(t *testing.T, text, log string) *scenario.Case {
-	t.Helper()
-	f, err := scenario.ParseWith([]byte(text), writeLog(t, log))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return mustCase(t, f, nil, 1)
-}
 
 // played describes the requests of a run that were scheduled after its warmup, in sorted order.
 func played(r *scenario.Run) (all []string) {

@@ -1,4 +1,4 @@
-package scenario_test
+package validity
 
 import (
 	"cmp"
@@ -12,13 +12,6 @@ import (
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
-
-// threeRegions has the region a, to which b is nearer than c.
-const threeRegions = `scenario: v1
-name: regions
-topology: {regions: [{id: a, at: [0, 0], nodes: 3}, {id: c, at: [0, 2], nodes: 3}, {id: b, at: [0, 1], nodes: 3}]}
-network: {matrix_rtt_ms: {a-b: 80, a-c: 200, b-c: 150}}
-`
 
 func TestFailoverToAnotherRegion(t *testing.T) {
 	for name, c := range map[string]struct {
