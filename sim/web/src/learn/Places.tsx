@@ -2,7 +2,7 @@
 // shows a mechanism but not who does what.
 
 import { Value } from "../map/WorldMap";
-import type { PictureProps } from "../picture/pictures";
+import type { PictureProps } from "../picture/props";
 import { hasSeveralKeys, latestOperations, maxDetailed, nodesOf, troublesOf } from "./scene";
 import { Person } from "./SceneMap";
 

@@ -2,7 +2,7 @@
 
 import type { Reading, Timestamp } from "../engine";
 import { Value } from "../map/WorldMap";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Curve, Key, Mark, Plot, type Point } from "./Plot";
 
 /** The list has room for this many writes. */

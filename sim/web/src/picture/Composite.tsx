@@ -4,7 +4,7 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Recording, Update } from "../engine";
 import { duration } from "../format";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Written } from "./Versions";
 
 /** The number of messages that fit. Earlier updates are part of the first state. */

@@ -3,7 +3,7 @@
 import type { Transit } from "../engine";
 import { Value } from "../map/WorldMap";
 import { partitionColour, partitionsOf } from "./partitions";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Curve, Key, Mark, Plot, rectangle } from "./Plot";
 
 /** The picture has room for this many writes. It omits earlier ones. */

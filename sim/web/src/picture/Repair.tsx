@@ -1,6 +1,6 @@
 // Anti-entropy: the version vectors of two nodes, the gap in one of them, and the messages that close it.
 
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { tense } from "./Plot";
 
 /** A row has room for this many writes of one origin. */

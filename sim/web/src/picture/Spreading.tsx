@@ -3,7 +3,7 @@
 import { effectColours } from "../diagram/shapes";
 import type { Effect } from "../engine";
 import { conditions, faultsAt } from "../learn/scene";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Curve, Key, Mark, Plot, type Point } from "./Plot";
 
 /** The time axis is at least two periods of this many ms long, so that most settings of a lesson share it. */

@@ -3,7 +3,7 @@
 import { stateAt } from "../inside/state";
 import { colour } from "../map/colours";
 import { partitionColour, partitionsOf } from "./partitions";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Curve, Key, Mark, Plot, rectangle, type Point } from "./Plot";
 
 const boundColour = colour(2);

@@ -3,7 +3,7 @@
 import type { Entry } from "../engine";
 import { Value } from "../map/WorldMap";
 import { partitionColour, partitionsOf } from "./partitions";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import { Curve, Key, Mark, Plot, rectangle } from "./Plot";
 
 /** The number of characters that fit into a row of the plot on a phone. */

@@ -1,7 +1,7 @@
 // The pictures of the topics `causality` and `siblings`: the writes to one key, ordered by happens-before.
 
 import type { Version } from "../engine";
-import type { PictureProps } from "./pictures";
+import type { PictureProps } from "./props";
 import "./conflicts.css";
 
 /** The number of versions that fit. The graph omits earlier ones. */
