@@ -29,7 +29,7 @@ func TestReadsAreBounded(t *testing.T) {
 			}
 			for i, line := range strings.Split(string(text), "\n") {
 				if wholeRead.MatchString(line) && !limited.MatchString(line) {
-					t.Errorf("%s:%d reads without a limit: use node/security/bounded, and list the limit in docs/security.md", file, i+1)
+					t.Errorf("%s:%d reads without a limit: use node/security/bounded, and list the limit in its README.md", file, i+1)
 				}
 			}
 		}

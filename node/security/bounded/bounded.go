@@ -1,5 +1,5 @@
 // Package bounded reads files and responses within limits on size and time. Its errors name the
-// limit. docs/security.md lists the limit of each input.
+// limit. README.md lists the limit of each input.
 //
 // A path that the user has typed may be a pipe, so read it with Open or ReadFile. A path that the
 // program has found in a directory has no reason to be one, so read it with OpenRegular or
