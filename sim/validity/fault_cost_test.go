@@ -15,7 +15,7 @@ import (
 // This file compares the propagation under each network and disk fault with that of a plain stream,
 // which sends every write at once and delivers it in order. The stream follows docs/faults.md, and
 // shares no code with the simulator. With -v, TestCostOfFaults prints the table of
-// docs/validity.md.
+// sim/validity/README.md.
 
 // The course of each run. The times in this file are in seconds from the beginning of the fault.
 const (
@@ -282,7 +282,7 @@ func TestCostOfSomeFaults(t *testing.T) {
 }
 
 func TestEveryFaultHasACost(t *testing.T) {
-	page, err := os.ReadFile("../../docs/validity.md")
+	page, err := os.ReadFile("../validity/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -291,7 +291,7 @@ func TestEveryFaultHasACost(t *testing.T) {
 	for _, s := range strengths() {
 		swept[s.kind()] = true
 		if !strings.Contains(string(page), fmt.Sprintf("| `%v` | %v |", s, s.onPlainStreams(lowLoad))) {
-			t.Errorf("docs/validity.md lacks the row for %v", s)
+			t.Errorf("sim/validity/README.md lacks the row for %v", s)
 		}
 	}
 	for _, spec := range fault.Specs() {

@@ -12,8 +12,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// These tests compare each metric with a value that was worked out on paper. docs/validity.md
-// explains the formulas, and shows the tables that the tests print with -v.
+// These tests compare each metric with a value that was worked out on paper.
+// sim/validity/README.md explains the formulas, and shows the tables that the tests print with -v.
 
 const (
 	// split has a partition for half of its run, which is long enough to neglect the time to
@@ -459,7 +459,7 @@ assert: [{measure: propagation, quantile: 50%, every: 10s}]`)
 }
 
 func TestEveryMetricIsValidated(t *testing.T) {
-	page, err := os.ReadFile("../../docs/validity.md")
+	page, err := os.ReadFile("../validity/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -469,7 +469,7 @@ func TestEveryMetricIsValidated(t *testing.T) {
 			name, _, _ := strings.Cut(p.metric, ",")
 			validated[name] = validated[name] || e.faulty
 			if !strings.Contains(string(page), fmt.Sprintf("| `%s` | %s |", p.metric, p.formula)) {
-				t.Errorf("docs/validity.md lacks the row for %s in %q", p.metric, e.name)
+				t.Errorf("sim/validity/README.md lacks the row for %s in %q", p.metric, e.name)
 			}
 		}
 	}
