@@ -10,11 +10,21 @@ import (
 	"hearsay/sim/scenario"
 )
 
-func TestExamplesOfTheReference(t *testing.T) {
-	reference, err := os.ReadFile("../../docs/scenarios.md")
-	if err != nil {
-		t.Fatal(err)
+// readReference returns the pages that describe the format, one after another.
+func readReference(t *testing.T) (reference []byte) {
+	t.Helper()
+	for _, page := range []string{"scenarios.md", "workloads.md", "assertions.md"} {
+		text, err := os.ReadFile("../../docs/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		reference = append(reference, text...)
 	}
+	return reference
+}
+
+func TestExamplesOfTheReference(t *testing.T) {
+	reference := readReference(t)
 	const (
 		head   = "scenario: v1\nname: example\n"
 		cities = head + "topology: {regions: [fra, lon, nyc]}\n"
@@ -28,7 +38,7 @@ func TestExamplesOfTheReference(t *testing.T) {
 		{passage: `\| time \|.*`, example: code, scenario: cities + "time: {run: %s}"},
 		{passage: `\| fraction \|.*`, example: code, scenario: cities + "assert: [{expect: availability, ge: %s}]"},
 		{passage: `\| rate \|.*`, example: code, scenario: cities + "workload: {arrival: {rate: %s}}"},
-		{passage: `.minority., .majority.*`, example: code, scenario: cities + `faults: [{do: proc.crash, for: 1s, on: "%s"}]`},
+		{passage: `(?s).minority., .majority.*?or the`, example: code, scenario: cities + `faults: [{do: proc.crash, for: 1s, on: "%s"}]`},
 		{passage: `\| .groups. \|.*`, example: "as in " + code, scenario: cities + "faults: [{do: net.partition, for: 1s, groups: %s}]"},
 		{passage: `(?s).*`, example: "`(.expect: drain_ratio.*?)`", scenario: cities + "assert: [%s]"},
 	} {
@@ -42,12 +52,9 @@ func TestExamplesOfTheReference(t *testing.T) {
 	}
 }
 
-// docs/scenarios.md mentions every name.
+// The reference mentions every name.
 func TestReference(t *testing.T) {
-	text, err := os.ReadFile("../../docs/scenarios.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := readReference(t)
 	// Errors list all valid names.
 	const unknown = "xxxxxxxxxxxxxxxx"
 	for _, format := range []string{
@@ -72,7 +79,7 @@ func TestReference(t *testing.T) {
 		}
 		for _, name := range names {
 			if !regexp.MustCompile("`[^`\n]*\\b" + regexp.QuoteMeta(name) + "\\b[^`\n]*`").Match(text) {
-				t.Errorf("docs/scenarios.md lacks %s", name)
+				t.Errorf("scenarios.md, workloads.md and assertions.md in docs lack %s", name)
 			}
 		}
 	}
