@@ -311,10 +311,10 @@ func TestEncodeCopiesExcerpts(t *testing.T) {
 	}
 }
 
-// The reference in the guide names every field of the lesson section, and every value that the
-// compiler accepts from a fixed list.
+// The reference names every field of the lesson section, and every value that the compiler accepts
+// from a fixed list.
 func TestGuideIsComplete(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/teaching.md")
+	reference, err := os.ReadFile("../../docs/lesson-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -347,11 +347,10 @@ func TestGuideIsComplete(t *testing.T) {
 		}
 	}
 
-	_, reference, _ := strings.Cut(string(guide), "\n## Reference\n")
-	code := strings.Join(regexp.MustCompile("`[^`]+`").FindAllString(reference, -1), " ")
+	code := strings.Join(regexp.MustCompile("`[^`]+`").FindAllString(string(reference), -1), " ")
 	for _, word := range words {
 		if !regexp.MustCompile(`\b` + word + `\b`).MatchString(code) {
-			t.Errorf("the reference in docs/teaching.md lacks %s", word)
+			t.Errorf("docs/lesson-format.md lacks %s", word)
 		}
 	}
 }
