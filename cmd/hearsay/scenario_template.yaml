@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 #
 # An example scenario. 'hearsay sim run THIS-FILE' prints the answer to its question, and writes a
-# report with plots. docs/scenarios.md describes every field.
+# report with plots. docs/scenarios.md describes the format.
 scenario: v1
 name: my-scenario
 doc: >

@@ -16,7 +16,7 @@ import (
 
 const shardHelp = `--shard I/N runs only part I of N, counted from 0, and prints its results for 'hearsay sim merge'.
 A shard exits with 0 once it has printed them, even if runs failed, so that a scheduler does not
-repeat it. The merge gives the verdict. docs/experiments.md shows how to run shards on Kubernetes
+repeat it. The merge gives the verdict. deploy/sweep/README.md shows how to run shards on Kubernetes
 and GitHub Actions.`
 
 func newSimMerge() *cobra.Command {

@@ -1,5 +1,5 @@
 # An example workflow that runs a scenario in eight shards on GitHub Actions. Copy it to
-# .github/workflows/sweep.yaml in your fork of hearsay. docs/experiments.md is the guide.
+# .github/workflows/sweep.yaml in your fork of hearsay. deploy/sweep/README.md is the guide.
 name: sweep
 
 on:

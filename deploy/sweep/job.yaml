@@ -1,5 +1,5 @@
 # Runs a scenario in eight shards, as an Indexed Job. It needs Kubernetes 1.29 or later.
-# docs/experiments.md is the guide. In short:
+# deploy/sweep/README.md is the guide. In short:
 #
 #   kubectl create configmap hearsay-sweep --from-file=scenario.yaml=my.yaml
 #   kubectl apply --filename deploy/sweep/job.yaml

@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "write the golden frames that wire.Versi
 
 // changed is the advice for a frame that differs from its golden file.
 const changed = "The previous release must understand version %d, so add a field only at the end, " +
-	"and omit it if it is zero; see docs/upgrades.md."
+	"and omit it if it is zero; see CONTRIBUTING.md."
 
 // writeGolden writes a frame as hexadecimal text with 16 bytes in each line. It keeps an existing
 // file, because running nodes may use that version.

@@ -13,7 +13,7 @@ assert:
   - {measure: residue}
   - {measure: push_redundancy}
   - {measure: push_time, nodes: 50%, quantile: 50%}
-  # Within 25% of the solution of s = exp(-fanout (1 - s)); docs/strategies.md explains the formula.
+  # Within 25% of the solution of s = exp(-fanout (1 - s)); docs/strategy-results.md explains the formula.
   - {expect: residue, ge: 15.2%, le: 25.4%, when: {fanout: 2}}
   - {expect: residue, ge: 4.46%, le: 7.44%, when: {fanout: 3}}
   - {expect: residue, ge: 1.49%, le: 2.48%, when: {fanout: 4}}

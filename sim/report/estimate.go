@@ -105,7 +105,7 @@ func (s sample) with(m scenario.Measurement) sample {
 }
 
 // FormatMeasurement returns the value of m as a summary shows it, or the reason why it has none.
-// The tables of docs/validity.md are made with it.
+// The tables of sim/validity/README.md are made with it.
 func FormatMeasurement(m scenario.Measurement) string {
 	if m.Of == 0 {
 		return "not measured: " + m.NotMeasured

@@ -179,7 +179,7 @@ script: {steps: [
   {after: 1ms, who: Ann, node: c-1, do: get, key: mine, model: causal}]}`, "nothing", "new")
 }
 
-// This is the limit that docs/scenarios.md states. The node b shows the write while its disk is
+// This is the limit that docs/workloads.md states. The node b shows the write while its disk is
 // stalled, and then loses it, so the read quorum of b and c misses it.
 func TestPowerCutAtAConfirmingNodeBreaksTheOverlap(t *testing.T) {
 	for fault, want := range map[string]string{"proc.pause": "new", "proc.crash, abrupt: true": "old"} {

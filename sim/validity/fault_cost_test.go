@@ -232,7 +232,7 @@ func (s strength) limit(plain faultCost) faultCost {
 }
 
 // beyondLimit lists the cases that exceed their limits, with a ceiling of about one and a half
-// times their measured cost. docs/validity.md gives the reasons.
+// times their measured cost. README.md gives the reasons.
 var beyondLimit = map[string]faultCost{
 	"high net.delay, by: 1s, jitter: 50%":  {median: 2, slowest: 14},
 	"high net.delay, by: 1s, jitter: 100%": {median: 3, slowest: 22},
@@ -282,7 +282,7 @@ func TestCostOfSomeFaults(t *testing.T) {
 }
 
 func TestEveryFaultHasACost(t *testing.T) {
-	page, err := os.ReadFile("../validity/README.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

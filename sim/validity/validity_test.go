@@ -459,7 +459,7 @@ assert: [{measure: propagation, quantile: 50%, every: 10s}]`)
 }
 
 func TestEveryMetricIsValidated(t *testing.T) {
-	page, err := os.ReadFile("../validity/README.md")
+	page, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,5 +12,5 @@
 // TestQuorumClientMatchesTheModel gives the same requests to clients that wait for quorums and to
 // the paper's model of a Dynamo-style store, and compares their stale reads.
 //
-// docs/validity.md has the other comparisons, including those with real nodes.
+// sim/validity has the other comparisons, including those with real nodes.
 package pbs

@@ -1,4 +1,4 @@
-// Package requestlog reads the tables of requests that scenarios replay. docs/scenarios.md
+// Package requestlog reads the tables of requests that scenarios replay. docs/workloads.md
 // describes their columns.
 package requestlog
 

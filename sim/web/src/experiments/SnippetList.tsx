@@ -26,7 +26,7 @@ export function SnippetList({ name, add }: { name: string; add: Add }) {
             </p>
             <Lines title="Metrics" field="assert" snippets={value.metrics} add={add} />
             <p class="note">
-              In the repository, <code>docs/experiments.md</code> has recipes, and <code>docs/scenarios.md</code> lists
+              In the repository, <code>docs/recipes.md</code> has recipes, and <code>docs/scenarios.md</code> lists
               every field.
             </p>
           </>
