@@ -14,7 +14,7 @@ import (
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/lesson/play"
-	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 // editTemplate returns the template with some replacements, which are pairs of an old and a new
@@ -326,7 +326,7 @@ func TestGuideIsComplete(t *testing.T) {
 		}
 		if typ.Kind() == reflect.Struct {
 			for _, f := range reflect.VisibleFields(typ) {
-				if name, _ := scenario.FieldName(f); name != "" {
+				if name, _ := yamlfile.FieldName(f); name != "" {
 					words = append(words, name)
 					addFields(f.Type)
 				}

@@ -8,27 +8,28 @@ import (
 	"strings"
 
 	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 // A source is the syntax tree of a lesson's file. It finds the fields of the file by paths such as
 // lesson.settings[0].answer.
 type source struct {
 	name   string
-	root   scenario.Field
-	fields map[string]scenario.Field
+	root   yamlfile.Field
+	fields map[string]yamlfile.Field
 }
 
 func parseSource(name string, text []byte) (*source, error) {
-	root, err := scenario.ParseYAML(text, scenario.MaxBytes)
+	root, err := yamlfile.Parse(text, scenario.MaxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%w", name, err)
 	}
-	s := &source{name: name, root: root, fields: map[string]scenario.Field{}}
+	s := &source{name: name, root: root, fields: map[string]yamlfile.Field{}}
 	s.index(root)
 	return s, nil
 }
 
-func (s *source) index(parent scenario.Field) {
+func (s *source) index(parent yamlfile.Field) {
 	for _, f := range parent.Children() {
 		s.fields[f.Path] = f
 		s.index(f)
@@ -38,7 +39,7 @@ func (s *source) index(parent scenario.Field) {
 // A checker collects the mistakes in a file.
 type checker struct {
 	*source
-	mistakes []*scenario.Error
+	mistakes []*yamlfile.Error
 }
 
 // has reports whether the file has a field at path.
@@ -47,7 +48,7 @@ func (c *checker) has(path string) bool { return c.fields[path].Value != nil }
 // reject reports a mistake with a message that begins with path. If the file lacks that field, the
 // position is that of the closest field around it.
 func (c *checker) reject(path, format string, args ...any) {
-	if len(c.mistakes) >= scenario.MaxErrors {
+	if len(c.mistakes) >= yamlfile.MaxErrors {
 		return
 	}
 	closest := path
@@ -55,7 +56,7 @@ func (c *checker) reject(path, format string, args ...any) {
 		closest = closest[:max(strings.LastIndexAny(closest, ".["), 0)]
 	}
 	e := c.fields[closest].Errorf("%s %s", path, fmt.Sprintf(format, args...))
-	if !slices.ContainsFunc(c.mistakes, func(old *scenario.Error) bool { return *old == *e }) {
+	if !slices.ContainsFunc(c.mistakes, func(old *yamlfile.Error) bool { return *old == *e }) {
 		c.mistakes = append(c.mistakes, e)
 	}
 }
@@ -63,7 +64,7 @@ func (c *checker) reject(path, format string, args ...any) {
 // oneOf reports a mistake unless the value of the field at path is among known.
 func (c *checker) oneOf(path, value string, known []string) bool {
 	if !slices.Contains(known, value) {
-		c.reject(path, "is %q%s", value, scenario.Suggest(value, known))
+		c.reject(path, "is %q%s", value, yamlfile.Suggest(value, known))
 		return false
 	}
 	return true
@@ -78,7 +79,7 @@ func (c *checker) allOf(path string, values, known []string) {
 
 // err returns the mistakes in the order of their lines, or nil if there are none.
 func (c *checker) err() error {
-	slices.SortStableFunc(c.mistakes, func(a, b *scenario.Error) int { return cmp.Compare(a.Line, b.Line) })
+	slices.SortStableFunc(c.mistakes, func(a, b *yamlfile.Error) int { return cmp.Compare(a.Line, b.Line) })
 	var all []error
 	for _, e := range c.mistakes {
 		all = append(all, fmt.Errorf("%s:%w", c.name, e))
@@ -88,7 +89,7 @@ func (c *checker) err() error {
 
 // decode stores the field at path in the variable to which target points.
 func (c *checker) decode(path string, target any) {
-	d := scenario.Decoder{RequireValues: true}
+	d := yamlfile.Decoder{RequireValues: true}
 	d.Decode(c.fields[path], target)
 	c.mistakes = append(c.mistakes, d.Errors...)
 }

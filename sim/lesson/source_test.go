@@ -3,13 +3,13 @@ package lesson
 import (
 	"testing"
 
-	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 func TestMistakesAreLimited(t *testing.T) {
 	c := checker{source: &source{}}
-	c.allOf("list", make([]string, scenario.MaxErrors+1), nil)
-	if len(c.mistakes) != scenario.MaxErrors {
-		t.Errorf("got %d mistakes, want %d", len(c.mistakes), scenario.MaxErrors)
+	c.allOf("list", make([]string, yamlfile.MaxErrors+1), nil)
+	if len(c.mistakes) != yamlfile.MaxErrors {
+		t.Errorf("got %d mistakes, want %d", len(c.mistakes), yamlfile.MaxErrors)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
+	"hearsay/sim/yamlfile"
 )
 
 // Defaults lists the settings that shape the requests of some runs, although their file does not
@@ -66,7 +67,7 @@ func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) 
 	if s.Sessions == nil {
 		d.Sessions = []int{w.Sessions}
 	}
-	switch pace := cmp.Or(field(s.Arrival, "rate"), field(s.Arrival, "think")); {
+	switch pace := cmp.Or(yamlfile.Lookup(s.Arrival, "rate"), yamlfile.Lookup(s.Arrival, "think")); {
 	case pace != nil:
 	case w.ClosedLoop:
 		add("pauses of about %v", defaultThinkTime)
@@ -81,7 +82,7 @@ func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) 
 	if s.Keys.Popularity == nil && w.Keys > 1 && !w.OwnKeys {
 		add("no hot keys")
 	}
-	if len(pairs(s.Mix)) == 0 && !w.Counter {
+	if len(yamlfile.Pairs(s.Mix)) == 0 && !w.Counter {
 		add("%d %% writes", 100*(w.Mix.Put+w.Mix.Delete)/thousand)
 	}
 	if s.Values.Bytes == nil && w.Mix.Put > 0 && !w.Counter {

@@ -13,11 +13,12 @@ import (
 
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/yamlfile"
 )
 
-// encode returns a part of a sim.Config as one line of YAML that a Decoder reads back exactly. The
-// YAML library cannot do that: it writes nil and empty lists alike, and omits quotes that some
-// texts need.
+// encode returns a part of a sim.Config as one line of YAML that a yamlfile.Decoder reads back
+// exactly. The YAML library cannot do that: it writes nil and empty lists alike, and omits quotes
+// that some texts need.
 func encode(v reflect.Value) string {
 	if (v.Kind() == reflect.Pointer || v.Kind() == reflect.Slice) && v.IsNil() {
 		return "null"
@@ -45,7 +46,7 @@ func encode(v reflect.Value) string {
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.Struct:
 		for member, value := range v.Fields() {
-			name, _ := FieldName(member)
+			name, _ := yamlfile.FieldName(member)
 			parts = append(parts, name+": "+encode(value))
 		}
 		return "{" + strings.Join(parts, ", ") + "}"

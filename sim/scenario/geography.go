@@ -13,6 +13,7 @@ import (
 
 	"hearsay/node/wan/latency"
 	"hearsay/sim"
+	"hearsay/sim/yamlfile"
 )
 
 // cities lists 339 cities that have a point of presence of an edge network. For every N, the first
@@ -141,7 +142,7 @@ func suggestPlace(id string) string {
 	if strings.ContainsAny(id, "0123456789") {
 		return "" // probably another region of a cloud
 	}
-	return didYouMean(id, placeNames())
+	return yamlfile.DidYouMean(id, placeNames())
 }
 
 const (

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/sim"
+	"hearsay/sim/yamlfile"
 )
 
 // A profile hides nothing at first, because its caches are empty and no write is recent. A run of
@@ -21,7 +22,7 @@ func (f *File) neededLeadIn() (needed time.Duration) {
 		r := previewReader(v, f.declared)
 		s := r.selectWorkloads(&f.spec)
 		for _, n := range r.generatedWorkloads(s) {
-			if field(n, "from") == nil && field(n, "until") == nil {
+			if yamlfile.Lookup(n, "from") == nil && yamlfile.Lookup(n, "until") == nil {
 				needed = max(needed, min(r.cachedFor(s, n)+r.withheldFor(s, n), r.steadyLimit(s)))
 			}
 		}

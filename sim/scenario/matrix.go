@@ -6,6 +6,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"hearsay/node/wan"
+	"hearsay/sim/yamlfile"
 )
 
 // This file reads network.matrix_rtt_ms.
@@ -20,8 +21,8 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 		return r.matrixFile(n, regions)
 	}
 	byPair := map[string]ast.Node{}
-	for _, pair := range pairs(n) {
-		byPair[nameOf(pair)] = pair.Value
+	for _, pair := range yamlfile.Pairs(n) {
+		byPair[yamlfile.NameOf(pair)] = pair.Value
 	}
 	m := map[[2]string]percentiles{}
 	var names []string
@@ -66,7 +67,7 @@ func (r *reader) matrixFile(n text, regions []region) map[[2]string]percentiles 
 			names[i], found = file.Find(region.label)
 		}
 		if !found {
-			r.fail(region.node, "%s has no region %s%s", path, region.code, Suggest(region.code, file.Regions()))
+			r.fail(region.node, "%s has no region %s%s", path, region.code, yamlfile.Suggest(region.code, file.Regions()))
 			return nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/yamlfile"
 )
 
 // This file has the notes which say that a result describes the set-up of a run, and not only the
@@ -91,8 +92,8 @@ func (r *Run) clockNotes() []string {
 
 // fileAsksAbout reports whether any variant of the file has an assertion about p.
 func (c *Case) fileAsksAbout(p consistency.Property) bool {
-	return c.file != nil && slices.ContainsFunc(items(c.file.spec.Assert), func(n object[assertionSpec]) bool {
-		return slices.ContainsFunc(verbs, func(verb Verb) bool { return strings.HasPrefix(source(field(n, string(verb))), string(p)) })
+	return c.file != nil && slices.ContainsFunc(yamlfile.Items(c.file.spec.Assert), func(n object[assertionSpec]) bool {
+		return slices.ContainsFunc(verbs, func(verb Verb) bool { return strings.HasPrefix(source(yamlfile.Lookup(n, string(verb))), string(p)) })
 	})
 }
 

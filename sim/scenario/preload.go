@@ -8,6 +8,7 @@ import (
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/yamlfile"
 )
 
 // This file implements keys.preload, as one more workload that makes ordinary puts during the
@@ -22,8 +23,8 @@ const (
 
 // asksForPreload reports whether any of the workloads has keys.preload.
 func (r *reader) asksForPreload(workloads list[workloadSpec]) bool {
-	return slices.ContainsFunc(items(workloads), func(n object[workloadSpec]) bool {
-		return r.flag(field(field(n, "keys"), "preload"), false)
+	return slices.ContainsFunc(yamlfile.Items(workloads), func(n object[workloadSpec]) bool {
+		return r.flag(yamlfile.Lookup(yamlfile.Lookup(n, "keys"), "preload"), false)
 	})
 }
 
@@ -56,7 +57,7 @@ func (r *reader) preload(workloads list[workloadSpec], cfg *sim.Config) {
 	var puts []sim.Row
 	var bytes int64
 	loaded := map[string]bool{}
-	for i, n := range items(workloads) {
+	for i, n := range yamlfile.Items(workloads) {
 		s := decode[workloadSpec](r, n)
 		if r.err != nil || !r.flag(s.Keys.Preload, false) {
 			continue

@@ -10,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"hearsay/sim"
+	"hearsay/sim/yamlfile"
 )
 
 // This file turns selectors into machines. A selector means the same machines throughout a run,
@@ -28,8 +29,8 @@ type mention struct {
 
 // mentionIn returns the selector that is the value of the named field of n.
 func (p *planner) mentionIn(n ast.Node, name string) mention {
-	m := mention{owner: n, field: name, value: field(n, name)}
-	if len(items(m.value)) > 1 && !p.inSwarm {
+	m := mention{owner: n, field: name, value: yamlfile.Lookup(n, name)}
+	if len(yamlfile.Items(m.value)) > 1 && !p.inSwarm {
 		p.reject(m.value, "has several values, want one selector: repeat the item for each place, "+
 			"or cut several places off together with net.partition and its groups")
 	}
@@ -172,7 +173,7 @@ func (p *planner) pick(m mention) []int {
 	continent := strings.TrimPrefix(m.selector, "continent:")
 	if slices.ContainsFunc(allCities(), func(city place) bool { return city.continent == continent }) {
 		if names := p.continentNames(m.value); !slices.Contains(names, continent) {
-			p.refuse(m, "but no region is there%s", Suggest(continent, names))
+			p.refuse(m, "but no region is there%s", yamlfile.Suggest(continent, names))
 			return nil
 		}
 		return p.onContinent(continent, all)
@@ -214,13 +215,13 @@ func (p *planner) suggestSelector(selector string) string {
 		regions = append(regions, "region:"+region)
 	}
 	continents := distinct(p.continents)
-	if similar := didYouMean(selector, slices.Concat(selectorWords, regions, continents)); similar != "" {
+	if similar := yamlfile.DidYouMean(selector, slices.Concat(selectorWords, regions, continents)); similar != "" {
 		return similar
 	}
 	if len(regions) > maxListed {
 		regions = []string{"a region like " + regions[0]}
 	}
-	return ", " + oneOf(slices.Concat(selectorWords, regions, continents))
+	return ", " + yamlfile.OneOf(slices.Concat(selectorWords, regions, continents))
 }
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 // In these files, ~ stands for an odd space.
@@ -37,7 +38,7 @@ func TestOddSpacesAreNamed(t *testing.T) {
 
 // Lessons, plans, targets and accepted causes have readers of their own, which all begin here.
 func TestOddIndentationIsNamedInAnyFile(t *testing.T) {
-	_, err := scenario.ParseYAML([]byte("nodes:\n\u00a0\u00a0- api: a\n\u00a0\u00a0\u00a0\u00a0admin: b\n"), scenario.MaxBytes)
+	_, err := yamlfile.Parse([]byte("nodes:\n\u00a0\u00a0- api: a\n\u00a0\u00a0\u00a0\u00a0admin: b\n"), scenario.MaxBytes)
 	wantError(t, err, "2:1: the character U+00A0")
 }
 

@@ -11,6 +11,7 @@ import (
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/strategy"
+	"hearsay/sim/yamlfile"
 )
 
 // This file reads the settings about gossip strategies and the propagation bound.
@@ -71,8 +72,8 @@ func (r *reader) measureBound(s *storeSpec, c *Case) {
 
 // varies reports whether the value of n depends on the variant or on the seed.
 func varies(n ast.Node) bool {
-	return slices.ContainsFunc(items(n), func(item ast.Node) bool {
-		text := Field{Value: item}.Text()
+	return slices.ContainsFunc(yamlfile.Items(n), func(item ast.Node) bool {
+		text := yamlfile.Field{Value: item}.Text()
 		return strings.Contains(text, "${") || strings.Contains(text, "swarm(")
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"hearsay/node/fault"
+	"hearsay/sim/yamlfile"
 )
 
 // A direction selects the links of one network fault, like the fields of the same names in
@@ -94,16 +95,16 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 // groups reads the sides of a partition. Each is a selector or a list of selectors. It returns nil
 // if sides does.
 func (p *planner) groups(item *faultItem, id uint64) (groups [][]int) {
-	if len(items(item.Groups)) < 2 {
+	if len(yamlfile.Items(item.Groups)) < 2 {
 		p.fail(cmp.Or(item.Groups, item.node), "%s needs at least two groups, for example groups: [[fra, lon], nyc]", pathOf(item.node))
 		return nil
 	}
 	var mentions []mention
-	for _, selectors := range items(item.Groups) {
-		if len(items(selectors)) == 0 {
+	for _, selectors := range yamlfile.Items(item.Groups) {
+		if len(yamlfile.Items(selectors)) == 0 {
 			p.fail(selectors, "%s has an empty group", pathOf(item.node))
 		}
-		for _, n := range items(selectors) {
+		for _, n := range yamlfile.Items(selectors) {
 			mentions = append(mentions, mention{selector: p.text(n), owner: item.node, field: "groups", value: n})
 		}
 	}
@@ -111,8 +112,8 @@ func (p *planner) groups(item *faultItem, id uint64) (groups [][]int) {
 	if sides == nil {
 		return nil
 	}
-	for _, selectors := range items(item.Groups) {
-		count := len(items(selectors))
+	for _, selectors := range yamlfile.Items(item.Groups) {
+		count := len(yamlfile.Items(selectors))
 		group := slices.Concat(sides[:count]...)
 		sides = sides[count:]
 		for _, machine := range slices.Concat(groups...) {

@@ -17,6 +17,7 @@ import (
 	"hearsay/node/security/bounded"
 	"hearsay/node/security/secret"
 	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 // A Node is one node under test.
@@ -74,12 +75,12 @@ func ReadNodes(path string) ([]Node, error) {
 	if secret.In(string(text)) {
 		return nil, fmt.Errorf("%s seems to contain a secret; list only addresses, and pass a token with --token-file", path)
 	}
-	root, err := scenario.ParseYAML(text, scenario.MaxBytes)
+	root, err := yamlfile.Parse(text, scenario.MaxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%w", path, err)
 	}
 	var file struct{ Nodes []struct{ API, Admin string } }
-	var d scenario.Decoder
+	var d yamlfile.Decoder
 	d.Decode(root, &file)
 	if d.Errors != nil {
 		return nil, fmt.Errorf("%s:%w", path, d.Errors[0])

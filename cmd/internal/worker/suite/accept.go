@@ -6,7 +6,7 @@ import (
 	"regexp"
 
 	"hearsay/node/security/bounded"
-	"hearsay/sim/scenario"
+	"hearsay/sim/yamlfile"
 )
 
 // DefaultAcceptFile is the file in which a project lists its accepted causes.
@@ -64,13 +64,13 @@ func ReadAcceptances(path string) ([]Acceptance, error) {
 		return nil, nil
 	}
 
-	root, err := scenario.ParseYAML(text, maxAcceptFile)
+	root, err := yamlfile.Parse(text, maxAcceptFile)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%w", path, err)
 	}
 	root.Path = "entries"
 	var entries []Acceptance
-	decoder := scenario.Decoder{RequireValues: true}
+	decoder := yamlfile.Decoder{RequireValues: true}
 	decoder.Decode(root, &entries)
 	var mistakes []error
 	for _, err := range decoder.Errors[:min(len(decoder.Errors), maxListed)] {

@@ -1,4 +1,4 @@
-package scenario
+package yamlfile
 
 import (
 	"cmp"
@@ -16,64 +16,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// A Field is a field of a YAML mapping, or an item of a list.
-type Field struct {
-	Path  string   // such as lesson.settings[0].answer; empty for the whole file
-	Key   ast.Node // nil for an item
-	Value ast.Node
-}
-
-// Name returns the key of f, which must not be an item.
-func (f Field) Name() string { return f.Key.GetToken().Value }
-
-// Children returns the fields or items of f's value.
-func (f Field) Children() (all []Field) {
-	for _, pair := range pairs(f.Value) {
-		all = append(all, Field{Path: strings.TrimPrefix(f.Path+"."+nameOf(pair), "."), Key: pair.Key, Value: pair.Value})
-	}
-	if list, ok := f.Value.(*ast.SequenceNode); ok {
-		for i, item := range list.Values {
-			all = append(all, Field{Path: fmt.Sprintf("%s[%d]", f.Path, i), Value: item})
-		}
-	}
-	return all
-}
-
-// Text returns a scalar as it is written, so that 1.50 and no remain texts.
-func (f Field) Text() string {
-	if literal, ok := f.Value.(*ast.LiteralNode); ok {
-		return literal.Value.Value
-	}
-	if isBlank(f.Value) {
-		return ""
-	}
-	return f.Value.GetToken().Value
-}
-
-// Paragraphs returns the paragraphs of a text, which empty lines in the file separate. YAML joins
-// the lines of a paragraph by itself, except in a block that begins with a vertical bar.
-func (f Field) Paragraphs() (all []string) {
-	separator := "\n"
-	if block, ok := f.Value.(*ast.LiteralNode); ok && strings.HasPrefix(block.Start.Value, "|") {
-		separator = "\n\n"
-	}
-	var trimmed strings.Builder
-	for line := range strings.Lines(f.Text()) {
-		trimmed.WriteString(strings.TrimSpace(line) + "\n")
-	}
-	for paragraph := range strings.SplitSeq(trimmed.String(), separator) {
-		if paragraph = strings.TrimSpace(paragraph); paragraph != "" {
-			all = append(all, strings.ReplaceAll(paragraph, "\n", " "))
-		}
-	}
-	return all
-}
-
-// Errorf returns an error at the position of f.
-func (f Field) Errorf(format string, args ...any) *Error {
-	return errorAt(cmp.Or(f.Key, f.Value), format, args...)
-}
-
 // FieldName returns the name of a struct field in a file, or "" if a file cannot set it. The name
 // comes from the yaml tag, or else the json tag, or else it is the name in snake case. A field is
 // optional if its tag says omitempty.
@@ -82,11 +24,11 @@ func FieldName(f reflect.StructField) (name string, optional bool) {
 	if name == "-" || f.Anonymous || !f.IsExported() {
 		return "", false
 	}
-	return cmp.Or(name, snakeCase(f.Name)), options == "omitempty"
+	return cmp.Or(name, SnakeCase(f.Name)), options == "omitempty"
 }
 
-// snakeCase turns a name such as GCMinAge into gc_min_age.
-func snakeCase(name string) string {
+// SnakeCase turns a name such as GCMinAge into gc_min_age.
+func SnakeCase(name string) string {
 	isLower := func(i int) bool { return i < len(name) && unicode.IsLower(rune(name[i])) }
 	var b strings.Builder
 	for i, letter := range name {
@@ -101,8 +43,8 @@ func snakeCase(name string) string {
 // MaxErrors limits the number of mistakes that are reported for one file.
 const MaxErrors = 100
 
-// A Decoder stores the YAML of scenarios, plans and lessons in Go values. Unlike the YAML library,
-// it reports every mistake and says what it expects.
+// A Decoder stores YAML in Go values. Unlike the YAML library, it reports every mistake and says
+// what it expects.
 type Decoder struct {
 	// AllowUnknown accepts fields that the struct lacks.
 	AllowUnknown bool
@@ -228,13 +170,13 @@ func (d *Decoder) decodeStruct(f Field, v reflect.Value) {
 		}
 		names = append(names, name)
 		values[name] = v.FieldByIndex(member.Index)
-		if d.RequireValues && !optional && field(f.Value, name) == nil {
+		if d.RequireValues && !optional && Lookup(f.Value, name) == nil {
 			missing = append(missing, name)
 		}
 	}
 	mapping, ok := f.Value.(*ast.MappingNode)
 	if !ok {
-		d.reject(Field{Path: f.Path, Value: f.Value}, "is %s, want fields: %s", describeNode(f.Value), oneOf(names))
+		d.reject(Field{Path: f.Path, Value: f.Value}, "is %s, want fields: %s", Describe(f.Value), OneOf(names))
 		return
 	}
 	for _, child := range f.Children() {

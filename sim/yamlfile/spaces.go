@@ -1,4 +1,4 @@
-package scenario
+package yamlfile
 
 import (
 	"fmt"
@@ -41,7 +41,7 @@ func blameOddSpace(source string) *Error {
 	if found == nil {
 		return nil
 	}
-	if _, err := parseYAML(oddSpace.ReplaceAllString(source, " ")); err != nil {
+	if _, err := parse(oddSpace.ReplaceAllString(source, " ")); err != nil {
 		return nil
 	}
 	lines := strings.Split(source[:found[1]], "\n")

@@ -1,4 +1,4 @@
-package scenario
+package yamlfile
 
 import (
 	"fmt"
@@ -10,14 +10,14 @@ import (
 // Suggest returns the end of an error message about an unknown name. It suggests a similar name, or
 // lists all known names if none is similar.
 func Suggest(name string, known []string) string {
-	if text := didYouMean(name, known); text != "" || len(known) == 0 {
+	if text := DidYouMean(name, known); text != "" || len(known) == 0 {
 		return text
 	}
-	return ", want " + oneOf(known)
+	return ", want " + OneOf(known)
 }
 
-// didYouMean suggests a similar name, or returns "".
-func didYouMean(name string, known []string) string {
+// DidYouMean suggests a similar name, or returns "".
+func DidYouMean(name string, known []string) string {
 	const maxEdits = 2
 	best := ""
 	least := min(len(name)/3, maxEdits) + 1 // allows one edit for every three letters
@@ -65,8 +65,8 @@ func distance(a, b string) int {
 	return row[len(b)]
 }
 
-// oneOf lists words. An empty first word, which means no value, is left out.
-func oneOf(words []string) string {
+// OneOf lists words. An empty first word, which means no value, is left out.
+func OneOf(words []string) string {
 	if words[0] == "" {
 		words = words[1:]
 	}
