@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"hearsay/sim"
+	"hearsay/sim/internal/portablemath"
 )
 
 // drawShift converts between a random 64-bit number and a probability below sim.Certain, which is
@@ -41,14 +42,14 @@ func constant(v int64) sim.Distribution {
 
 // exponential returns the distribution of the time between independent events.
 func exponential(mean int64) sim.Distribution {
-	return table(func(u float64) float64 { return -float64(float64(mean) * ln(1-u)) })
+	return table(func(u float64) float64 { return -float64(float64(mean) * portablemath.Log(1-u)) })
 }
 
 // lognormal returns a log-normal distribution with the given median. sigma is the standard
 // deviation of the logarithm, in thousandths.
 func lognormal(median, sigma int64) sim.Distribution {
 	return table(func(u float64) float64 {
-		return float64(float64(median) * exp(float64(float64(sigma)/thousand*normalQuantile(u))))
+		return float64(float64(median) * portablemath.Exp(float64(float64(sigma)/thousand*portablemath.NormalQuantile(u))))
 	})
 }
 
@@ -153,7 +154,7 @@ func zipf(n int, exponent int64) []uint64 {
 	sums := make([]uint64, n)
 	sum := uint64(0)
 	for i := range sums {
-		weight := exp(-float64(s * ln(float64(i+1))))
+		weight := portablemath.Exp(-float64(s * portablemath.Log(float64(i+1))))
 		sum += 1 + uint64(float64(firstWeight*weight))
 		sums[i] = sum
 	}

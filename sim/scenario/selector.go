@@ -10,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"hearsay/sim"
+	"hearsay/sim/internal/geo"
 	"hearsay/sim/yamlfile"
 )
 
@@ -171,7 +172,7 @@ func (p *planner) pick(m mention) []int {
 		return p.topology.Machines(i)
 	}
 	continent := strings.TrimPrefix(m.selector, "continent:")
-	if slices.ContainsFunc(allCities(), func(city place) bool { return city.continent == continent }) {
+	if slices.ContainsFunc(geo.Cities(), func(city geo.Place) bool { return city.Continent == continent }) {
 		if names := p.continentNames(m.value); !slices.Contains(names, continent) {
 			p.refuse(m, "but no region is there%s", yamlfile.Suggest(continent, names))
 			return nil

@@ -1,21 +1,19 @@
-package scenario
+// Package portablemath has functions that, unlike those of the standard library, return the same
+// bits on every processor. Converting each product to float64 prevents the compiler from fusing a
+// multiplication with an addition.
+package portablemath
 
 import "math"
 
-// Unlike those of the standard library, these functions return the same bits on every processor.
-// Converting each product to float64 prevents the compiler from fusing a multiplication with an
-// addition.
-
 const (
-	pi          = 3.141592653589793
 	ln2         = 0.6931471805599453
 	sqrt2Pi     = 2.5066282746310002
 	seriesTerms = 24 // enough for arguments up to pi
 	bisections  = 60 // enough for the precision of a float64
 )
 
-// exp returns e to the power of x, for |x| up to 700.
-func exp(x float64) float64 {
+// Exp returns e to the power of x, for |x| up to 700.
+func Exp(x float64) float64 {
 	squarings := 0
 	for ; x > 0.5 || x < -0.5; squarings++ {
 		x /= 2
@@ -31,8 +29,8 @@ func exp(x float64) float64 {
 	return sum
 }
 
-// ln returns the natural logarithm of a positive x.
-func ln(x float64) float64 {
+// Log returns the natural logarithm of a positive x.
+func Log(x float64) float64 {
 	doublings := 0
 	for ; x > 2; doublings++ {
 		x /= 2
@@ -50,8 +48,8 @@ func ln(x float64) float64 {
 	return float64(2*sum) + float64(ln2*float64(doublings))
 }
 
-// cosine returns the cosine of x, which must be between -2π and 2π.
-func cosine(x float64) float64 {
+// Cos returns the cosine of x, which must be between -2π and 2π.
+func Cos(x float64) float64 {
 	square := float64(x * x)
 	sum, term := 1.0, 1.0
 	for n := 2; n < 2*seriesTerms; n += 2 {
@@ -61,11 +59,12 @@ func cosine(x float64) float64 {
 	return sum
 }
 
-func sine(x float64) float64 { return cosine(x - pi/2) }
+// Sin returns the sine of x, which must be between -3π/2 and 2π.
+func Sin(x float64) float64 { return Cos(x - math.Pi/2) }
 
-// arccosine returns an angle from 0 to pi. It sums the series of the arctangent for a sixteenth of
+// Acos returns an angle from 0 to pi. It sums the series of the arctangent for a sixteenth of
 // that angle, whose tangent is below 0.2. A square root has the same bits on every processor.
-func arccosine(x float64) float64 {
+func Acos(x float64) float64 {
 	x = min(max(x, -1), 1)
 	t := math.Sqrt((1-x)/2) / (1 + math.Sqrt((1+x)/2)) // the tangent of a quarter of the angle
 	for range 2 {
@@ -80,8 +79,8 @@ func arccosine(x float64) float64 {
 	return float64(16 * sum)
 }
 
-// normalQuantile is the quantile function of the standard normal distribution.
-func normalQuantile(u float64) float64 {
+// NormalQuantile is the quantile function of the standard normal distribution.
+func NormalQuantile(u float64) float64 {
 	low, high := -6.0, 6.0 // standard deviations
 	for range bisections {
 		middle := (low + high) / 2
@@ -104,5 +103,5 @@ func normalCDF(x float64) float64 {
 		term = float64(term*square) / float64(n)
 		sum += term
 	}
-	return 0.5 + float64(sum*exp(-square/2))/sqrt2Pi
+	return 0.5 + float64(sum*Exp(-square/2))/sqrt2Pi
 }
