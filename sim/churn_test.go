@@ -9,6 +9,7 @@ import (
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
+	"hearsay/sim/generate"
 	"hearsay/sim/invariant"
 	"hearsay/store"
 )
@@ -24,7 +25,7 @@ func TestChurnSeeds(t *testing.T) {
 	}
 	covered := coverage{}
 	for i := range uint64(runs) {
-		cfg := sim.Churn(*firstSeed + i)
+		cfg := generate.Churn(*firstSeed + i)
 		if err := cfg.Validate(); err != nil {
 			t.Fatalf("seed %d: %v", cfg.Seed, err)
 		}
@@ -69,7 +70,7 @@ func TestChurnSeeds(t *testing.T) {
 // In this run, two stopped nodes are forgotten, and restart while the news of that is lost. They
 // would grant each other leases if the operator had declared them switched off.
 func TestChurnOperatorMakesNoFalseDeclaration(t *testing.T) {
-	cfg := sim.Churn(1799815292793)
+	cfg := generate.Churn(1799815292793)
 	if v := engine.Run(cfg, invariant.All()).Violation; v != nil {
 		t.Error(v)
 	}

@@ -75,8 +75,8 @@ func Below(random, n uint64) uint64 {
 	return hi
 }
 
-// oneOf converts a result of Rand to one of the choices, which are equally likely.
-func oneOf[T any](random uint64, choices ...T) T { return choices[Below(random, uint64(len(choices)))] }
+// OneOf converts a result of Rand to one of the choices, which are equally likely.
+func OneOf[T any](random uint64, choices ...T) T { return choices[Below(random, uint64(len(choices)))] }
 
 // Happens converts a result of Rand to a boolean that is true with a probability of permille/1000.
 func Happens(random uint64, permille int) bool { return Below(random, 1000) < uint64(permille) }

@@ -8,6 +8,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/generate"
 	"hearsay/store"
 )
 
@@ -49,7 +50,7 @@ func catchUp(home []int) sim.Config {
 	network.Rate = catchUpRate
 	cfg := sim.Config{
 		Seed: 1, Topology: &sim.Topology{Regions: []string{"us-east", "eu-central", "ap-northeast"}, Home: home}, Network: network,
-		NoJitter: true, Links: sim.Streams, GCMinAge: sim.RealGCAge, For: catchUpEnd + 8*time.Second,
+		NoJitter: true, Links: sim.Streams, GCMinAge: generate.RealGCAge, For: catchUpEnd + 8*time.Second,
 		Workloads: []sim.Workload{
 			workload(usEast, catchUpBegin, 3*time.Millisecond, catchUpValue),
 			workload(apNortheast, catchUpBegin, 3*time.Millisecond, catchUpValue),
@@ -147,7 +148,7 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 			cfg := catchUp(tt.home)
 			shortLogs := tt.logRows > 0
 			if shortLogs {
-				cfg.GCMinAge = sim.ShortGCAge
+				cfg.GCMinAge = generate.ShortGCAge
 				cfg.MaxLogRows = tt.logRows
 			}
 			got := measureCatchUp(t, cfg)

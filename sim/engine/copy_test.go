@@ -11,6 +11,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
+	"hearsay/sim/generate"
 )
 
 // A second machine starts on a copy of a disk. One of the two stops, even if the original is down
@@ -77,7 +78,7 @@ func TestCopyDoesNotBlockCollection(t *testing.T) {
 	at := func(text string) time.Duration { return sim.Must(time.ParseDuration(text)) }
 	cfg := sim.Config{
 		Seed: 7000000193, Nodes: 6, Absent: []int{1}, For: at("16.167453536s"),
-		NoJitter: true, Links: sim.Streams, GCMinAge: sim.ShortGCAge, MaxValue: 1,
+		NoJitter: true, Links: sim.Streams, GCMinAge: generate.ShortGCAge, MaxValue: 1,
 	}
 	cfg.Only = []sim.OperationID{{Client: 2, Ordinal: 95}, {Client: 5, Ordinal: 51}, {Client: 5, Ordinal: 63}}
 	on := []int{original}

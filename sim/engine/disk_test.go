@@ -7,6 +7,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
+	"hearsay/sim/generate"
 )
 
 // faultyGrantor is the machine that has the fault in threeGrantors.
@@ -106,7 +107,7 @@ func TestDeferredSyncs(t *testing.T) {
 
 // Without a damaged disk no mismatch is reported, whether or not the nodes collect garbage.
 func TestSoundReplicasDoNotDiffer(t *testing.T) {
-	for _, age := range []time.Duration{sim.RealGCAge, sim.ShortGCAge} {
+	for _, age := range []time.Duration{generate.RealGCAge, generate.ShortGCAge} {
 		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, GCMinAge: age}).Stats
 		if got := s.Count("replica_mismatch") + s.Count("digest_mismatch"); got != 0 {
 			t.Errorf("GCMinAge %v: %d mismatches were reported, want none", age, got)
@@ -114,7 +115,7 @@ func TestSoundReplicasDoNotDiffer(t *testing.T) {
 		if s.BucketChecks == 0 {
 			t.Errorf("GCMinAge %v: the buckets were never compared", age)
 		}
-		if (s.Collected > 0) != (age == sim.ShortGCAge) {
+		if (s.Collected > 0) != (age == generate.ShortGCAge) {
 			t.Errorf("GCMinAge %v: %d entries were collected, want some only with ShortGCAge", age, s.Collected)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
+	"hearsay/sim/generate"
 	"hearsay/sim/scenario"
 )
 
@@ -24,7 +25,7 @@ func fiveRegions(faults ...sim.Fault) sim.Config {
 // node.
 func propagation(t testing.TB, cfg sim.Config) (sim.Stats, *consistency.Samples) {
 	t.Helper()
-	r, err := (&scenario.Case{Config: sim.Random(cfg)}).Run(nil)
+	r, err := (&scenario.Case{Config: generate.Random(cfg)}).Run(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
+	"hearsay/sim/generate"
 )
 
 // The backups are old enough for later deletions to be collected. Two restores run at a time, and
@@ -16,7 +17,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{
-			Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, GCMinAge: sim.ShortGCAge,
+			Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, GCMinAge: generate.ShortGCAge,
 			Faults: []sim.Fault{{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{0, 1}}},
 		})
 		restores += r.Stats.Restores

@@ -10,6 +10,7 @@ import (
 	"hearsay/gossip/wire"
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/generate"
 	"hearsay/sim/invariant"
 	"hearsay/sim/strategy"
 )
@@ -48,10 +49,10 @@ func runWithSentLog(cfg sim.Config, trustEncodings bool) (*sim.Result, *sentLog)
 // With Hooks.TrustEncodings, the sender and all receivers share a message. A node that changed it
 // later would reach into the others, and a field that is not encoded would get to the receiver.
 func TestNoNodeChangesASentMessage(t *testing.T) {
-	configs := []sim.Config{sim.Random(rotting(fault.DiskBitRot{}))}
+	configs := []sim.Config{generate.Random(rotting(fault.DiskBitRot{}))}
 	for i, spec := range []strategy.Spec{"", "", "epidemic", "plumtree"} {
 		seed := uint64(i)
-		configs = append(configs, sim.Random(sim.Config{Seed: seed, Nodes: 6, For: 6 * time.Second, Strategy: spec}), sim.Churn(seed))
+		configs = append(configs, generate.Random(sim.Config{Seed: seed, Nodes: 6, For: 6 * time.Second, Strategy: spec}), generate.Churn(seed))
 	}
 	kinds := map[reflect.Type]bool{}
 	for i, cfg := range configs {
@@ -80,7 +81,7 @@ func TestNoNodeChangesASentMessage(t *testing.T) {
 
 func TestMessagesAreSharedOnlyIfEncodingsAreTrusted(t *testing.T) {
 	for _, trust := range []bool{false, true} {
-		_, l := runWithSentLog(sim.Random(sim.Config{Seed: 1, Nodes: 3, For: time.Second}), trust)
+		_, l := runWithSentLog(generate.Random(sim.Config{Seed: 1, Nodes: 3, For: time.Second}), trust)
 		if (l.shared > 0) != trust {
 			t.Errorf("with TrustEncodings = %v, nodes have received %d messages that were not decoded", trust, l.shared)
 		}

@@ -16,6 +16,7 @@ import (
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
+	"hearsay/sim/generate"
 	"hearsay/store"
 	"hearsay/store/memstore"
 )
@@ -50,7 +51,7 @@ func TestForgettingAndSharingChangeNoResult(t *testing.T) {
 		if seed%3 == 0 {
 			cfg.Profile = profile.WorkersKV
 		}
-		cfg = sim.Random(cfg)
+		cfg = generate.Random(cfg)
 		cfg.Faults = slices.DeleteFunc(cfg.Faults, func(f sim.Fault) bool { return !keepsDisks(f) })
 		if seed%3 == 1 {
 			network := *cfg.Complete().Network
@@ -95,9 +96,9 @@ func forgetfulRun(t *testing.T) (*checker, *store.Entry) {
 	t.Helper()
 	c := forgettingFrom(1)
 	cfg := sim.Config{
-		Seed: 1, Nodes: 3, For: 30 * time.Second, Keys: 4, Profile: profile.Fast, GCMinAge: sim.RealGCAge, Faults: []sim.Fault{},
+		Seed: 1, Nodes: 3, For: 30 * time.Second, Keys: 4, Profile: profile.Fast, GCMinAge: generate.RealGCAge, Faults: []sim.Fault{},
 	}
-	w := engine.New(sim.Random(cfg), c, sim.Hooks{})
+	w := engine.New(generate.Random(cfg), c, sim.Hooks{})
 	var seen []*store.Entry
 	for w.Now() < 15*time.Second && w.Step() {
 		for _, h := range c.histories {
@@ -235,7 +236,7 @@ func TestUnsyncedWriteStaysKnownToSafeCollection(t *testing.T) {
 func TestNothingIsForgottenBeforeARestore(t *testing.T) {
 	restore := sim.Fault{ID: 1, Spec: fault.ClusterRestoreBackup{}, At: time.Second, For: 14 * time.Second, On: []int{0}}
 	c := forgettingFrom(1)
-	r := engine.Run(sim.Random(sim.Config{Seed: 1, Nodes: 3, For: 20 * time.Second, Keys: 4, Faults: []sim.Fault{restore}}), c)
+	r := engine.Run(generate.Random(sim.Config{Seed: 1, Nodes: 3, For: 20 * time.Second, Keys: 4, Faults: []sim.Fault{restore}}), c)
 	if r.Violation != nil || c.forgetting.rounds > 0 {
 		t.Errorf("the violation is %v after %d rounds of forgetting, want neither", r.Violation, c.forgetting.rounds)
 	}

@@ -1,4 +1,4 @@
-package sim_test
+package generate_test
 
 import (
 	"reflect"
@@ -7,6 +7,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/sim"
+	"hearsay/sim/generate"
 )
 
 func TestZeroSettingsAreThoseOfRealNodes(t *testing.T) {
@@ -43,11 +44,11 @@ func TestEveryTuningReachesTheNodes(t *testing.T) {
 // A plan may restate what its seed has chosen. That must not change any other choice.
 func TestRestatingAChoiceChangesNothing(t *testing.T) {
 	for seed := range uint64(40) {
-		want := sim.Random(sim.Config{Seed: seed, For: 2 * time.Second})
+		want := generate.Random(sim.Config{Seed: seed, For: 2 * time.Second})
 		restate := func(name string, fieldOf func(*sim.Config) reflect.Value) {
 			cfg := sim.Config{Seed: seed, For: 2 * time.Second}
 			fieldOf(&cfg).Set(fieldOf(&want))
-			if got := sim.Random(cfg); !reflect.DeepEqual(got, want) {
+			if got := generate.Random(cfg); !reflect.DeepEqual(got, want) {
 				t.Errorf("seed %d with its own %s gives %+v, want %+v", seed, name, got, want)
 			}
 		}
@@ -69,7 +70,7 @@ func TestSomeSeedsAlignTheirTimers(t *testing.T) {
 	const seeds = 20
 	aligned := 0
 	for seed := range uint64(seeds) {
-		if sim.Random(sim.Config{Seed: seed}).Tuning.AlignTimers {
+		if generate.Random(sim.Config{Seed: seed}).Tuning.AlignTimers {
 			aligned++
 		}
 	}

@@ -1,4 +1,4 @@
-package sim
+package generate
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/sim"
 )
 
 // A situation is a set of faults that are timed to hit one rule of the protocol in an otherwise
@@ -14,15 +15,15 @@ import (
 
 // situation returns the faults of the seed's situation, or nil if the seed has none. About one seed
 // in five has one, if the run is long enough for the cluster to form first.
-func (cfg Config) situation() []Fault {
+func (cfg *run) situation() []sim.Fault {
 	eligible := cfg.For >= 2*faultInterval && !cfg.isMild()
-	if !eligible || !Happens(Rand(cfg.Seed, "timed"), 200) {
+	if !eligible || !sim.Happens(sim.Rand(cfg.Seed, "timed"), 200) {
 		return nil
 	}
-	if Happens(Rand(cfg.Seed, "wrong clock"), 150) {
+	if sim.Happens(sim.Rand(cfg.Seed, "wrong clock"), 150) {
 		return cfg.wrongClock()
 	}
-	if Happens(Rand(cfg.Seed, "partial partition"), 300) {
+	if sim.Happens(sim.Rand(cfg.Seed, "partial partition"), 300) {
 		return cfg.partialPartition()
 	}
 	// A late join matters most if the new node is alone in its region, because it can then
@@ -35,7 +36,7 @@ func (cfg Config) situation() []Fault {
 			permille = 700
 		}
 	}
-	if Happens(Rand(cfg.Seed, "late join"), permille) {
+	if sim.Happens(sim.Rand(cfg.Seed, "late join"), permille) {
 		return cfg.lateJoin(newcomer)
 	}
 	return cfg.partitionedHolders()
@@ -44,13 +45,13 @@ func (cfg Config) situation() []Fault {
 // wrongClock sets the clock of one machine far ahead and later far back, or the other way round.
 // The other machines are healthy and contradict that clock, so its machine has no excuse for
 // letting values expire late, or for hiding them after the correction.
-func (cfg Config) wrongClock() []Fault {
-	on := cfg.someMachines(Rand(cfg.Seed, "wrong clock on"), 1)
-	by := Between(Rand(cfg.Seed, "wrong clock by"), time.Minute, 24*time.Hour)
-	if Happens(Rand(cfg.Seed, "wrong clock is behind"), 500) {
+func (cfg *run) wrongClock() []sim.Fault {
+	on := cfg.someMachines(sim.Rand(cfg.Seed, "wrong clock on"), 1)
+	by := sim.Between(sim.Rand(cfg.Seed, "wrong clock by"), time.Minute, 24*time.Hour)
+	if sim.Happens(sim.Rand(cfg.Seed, "wrong clock is behind"), 500) {
 		by = -by
 	}
-	return []Fault{
+	return []sim.Fault{
 		{ID: situationID, Spec: fault.ClockStep{By: by}, At: cfg.For / 4, For: cfg.For / 4, On: on},
 		{ID: situationID + 1, Spec: fault.ClockStep{By: -by}, At: cfg.For * 13 / 20, For: cfg.For / 4, On: on},
 	}
@@ -60,39 +61,39 @@ func (cfg Config) wrongClock() []Fault {
 // the propagation bound. It spares a random spanning tree, so every write must still reach every
 // node. In some seeds a leaf of that tree also crashes. See Alfatafta et al., "Toward a Generic
 // Fault Tolerance Technique for Partial Network Partitioning", OSDI 2020.
-func (cfg Config) partialPartition() []Fault {
-	plan := []Fault{}
-	add := func(f Fault) {
+func (cfg *run) partialPartition() []sim.Fault {
+	plan := []sim.Fault{}
+	add := func(f sim.Fault) {
 		f.ID = situationID + uint64(len(plan))
 		f.At = cfg.For / 5
 		f.For = cfg.For - f.At
 		plan = append(plan, f)
 	}
-	permille := oneOf(Rand(cfg.Seed, "broken links"), 500, 800, 1000)
-	oneWay := Happens(Rand(cfg.Seed, "broken one way"), 300)
+	permille := sim.OneOf(sim.Rand(cfg.Seed, "broken links"), 500, 800, 1000)
+	oneWay := sim.Happens(sim.Rand(cfg.Seed, "broken one way"), 300)
 
 	// The machines join the tree in random order, each by a link to an earlier one.
 	order := cfg.otherMachines(nil)
-	position := func(machine int) uint64 { return Rand(cfg.Seed, "tree order", uint64(machine)) }
+	position := func(machine int) uint64 { return sim.Rand(cfg.Seed, "tree order", uint64(machine)) }
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(position(a), position(b)) })
 	for i := 1; i < len(order); i++ {
-		parent := oneOf(Rand(cfg.Seed, "tree parent", uint64(i)), order[:i]...)
+		parent := sim.OneOf(sim.Rand(cfg.Seed, "tree parent", uint64(i)), order[:i]...)
 		var cut []int
 		for _, other := range slices.Sorted(slices.Values(order[:i])) {
-			if other != parent && Happens(Rand(cfg.Seed, "broken link", uint64(i), uint64(other)), permille) {
+			if other != parent && sim.Happens(sim.Rand(cfg.Seed, "broken link", uint64(i), uint64(other)), permille) {
 				cut = append(cut, other)
 			}
 		}
 		switch machine := []int{order[i]}; {
 		case len(cut) == 0:
 		case oneWay:
-			add(Fault{Spec: fault.NetCut{}, From: machine, To: cut})
+			add(sim.Fault{Spec: fault.NetCut{}, From: machine, To: cut})
 		default:
-			add(Fault{Spec: fault.NetPartition{}, Groups: [][]int{machine, cut}})
+			add(sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{machine, cut}})
 		}
 	}
-	if Happens(Rand(cfg.Seed, "leaf crashes"), 300) {
-		add(Fault{Spec: fault.ProcCrash{}, On: order[len(order)-1:]})
+	if sim.Happens(sim.Rand(cfg.Seed, "leaf crashes"), 300) {
+		add(sim.Fault{Spec: fault.ProcCrash{}, On: order[len(order)-1:]})
 	}
 	return plan
 }
@@ -100,12 +101,12 @@ func (cfg Config) partialPartition() []Fault {
 // lateJoin adds a node to the cluster while only the first machine can learn that it was admitted.
 // The new node starts to write, and later both are partitioned from the other members, which still
 // use the old epoch.
-func (cfg Config) lateJoin(newcomer int) []Fault {
+func (cfg *run) lateJoin(newcomer int) []sim.Fault {
 	informed := []int{0, newcomer}
-	joinAt := Between(Rand(cfg.Seed, "late join at"), cfg.For/4, cfg.For*2/5)
-	cutAt := joinAt + Between(Rand(cfg.Seed, "late join cut"), cfg.For/5, cfg.For*2/5)
+	joinAt := sim.Between(sim.Rand(cfg.Seed, "late join at"), cfg.For/4, cfg.For*2/5)
+	cutAt := joinAt + sim.Between(sim.Rand(cfg.Seed, "late join cut"), cfg.For/5, cfg.For*2/5)
 	end := cutAt + cfg.For/6
-	return []Fault{
+	return []sim.Fault{
 		{ID: situationID, Spec: fault.MemberJoin{}, For: joinAt, On: []int{newcomer}},
 		{
 			ID:   situationID + 1,
@@ -131,22 +132,22 @@ const (
 // partitionedHolders partitions one lease holder in each faultInterval, while its clock is slow and
 // the clocks of its grantors are fast. Half of the time the grantors also restart at once, so they
 // forget a lease that the holder still uses.
-func (cfg Config) partitionedHolders() []Fault {
-	var plan []Fault
+func (cfg *run) partitionedHolders() []sim.Fault {
+	var plan []sim.Fault
 	for from := faultInterval; from+faultInterval <= cfg.For; from += faultInterval {
 		id := situationID + uint64(len(plan))
-		rand := func(what string) uint64 { return Rand(cfg.Seed, what, uint64(from)) }
+		rand := func(what string) uint64 { return sim.Rand(cfg.Seed, what, uint64(from)) }
 		holder := cfg.someMachines(rand("holder"), 1)
 		others := cfg.otherMachines(holder)
-		at := from + Between(rand("holder cut at"), 0, faultInterval/4)
+		at := from + sim.Between(rand("holder cut at"), 0, faultInterval/4)
 		plan = append(plan,
-			Fault{ID: id, Spec: fault.NetIsolate{}, At: at, For: holderPartition, On: holder},
-			Fault{ID: id + 1, Spec: fault.ClockDrift{Rate: fault.Gaining(-holderDrift)}, At: at, For: holderPartition, On: holder},
-			Fault{ID: id + 2, Spec: fault.ClockDrift{Rate: fault.Gaining(holderDrift)}, At: at, For: holderPartition, On: others},
+			sim.Fault{ID: id, Spec: fault.NetIsolate{}, At: at, For: holderPartition, On: holder},
+			sim.Fault{ID: id + 1, Spec: fault.ClockDrift{Rate: fault.Gaining(-holderDrift)}, At: at, For: holderPartition, On: holder},
+			sim.Fault{ID: id + 2, Spec: fault.ClockDrift{Rate: fault.Gaining(holderDrift)}, At: at, For: holderPartition, On: others},
 		)
-		if Happens(rand("grantors restart"), 500) {
-			down := Between(rand("grantors down for"), time.Millisecond, 50*time.Millisecond)
-			plan = append(plan, Fault{
+		if sim.Happens(rand("grantors restart"), 500) {
+			down := sim.Between(rand("grantors down for"), time.Millisecond, 50*time.Millisecond)
+			plan = append(plan, sim.Fault{
 				ID:   id + 3,
 				Spec: fault.ProcCrash{Abrupt: true},
 				At:   at,
@@ -161,7 +162,7 @@ func (cfg Config) partitionedHolders() []Fault {
 // possibleGrantors returns the other machines that may grant leases to holder. These are the rest
 // of its region or, because a small region borrows a grantor from any other region, all other
 // machines.
-func (cfg Config) possibleGrantors(holder int) []int {
+func (cfg *run) possibleGrantors(holder int) []int {
 	region := cfg.Topology.Machines(cfg.Topology.Home[holder])
 	if len(region) < 3 {
 		return cfg.otherMachines([]int{holder})

@@ -1,4 +1,4 @@
-package sim
+package generate
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/sim"
 )
 
 // Churn returns a short run of three to six nodes, in which a few changes of membership overlap
@@ -14,14 +15,14 @@ import (
 // The runs of [Random] have so many faults that a removal, which needs every remaining member,
 // rarely happens before all of them have ended. Churn draws about five, and begins each one shortly
 // after another has begun or ended.
-func Churn(seed uint64) Config {
+func Churn(seed uint64) sim.Config {
 	c := churn{
-		Config:  Config{Seed: seed, Start: StartAsMembers, Sessions: 2, Keys: 16, MaxValue: 100},
+		run:     run{sim.Config{Seed: seed, Start: sim.StartAsMembers, Sessions: 2, Keys: 16, MaxValue: 100}},
 		moments: []time.Duration{3 * time.Second},
 	}
-	c.Nodes = oneOf(c.draw(), 3, 3, 4, 4, 5, 5, 6)
-	c.Pace = oneOf(c.draw(), 300*time.Millisecond, time.Second, 3*time.Second)
-	c.spared = int(Below(c.draw(), uint64(c.Nodes)))
+	c.Nodes = sim.OneOf(c.draw(), 3, 3, 4, 4, 5, 5, 6)
+	c.Pace = sim.OneOf(c.draw(), 300*time.Millisecond, time.Second, 3*time.Second)
+	c.spared = int(sim.Below(c.draw(), uint64(c.Nodes)))
 	if c.chooses("tiny logs", 250) {
 		c.MaxLogRows = 4 * c.Nodes // a few seconds of absence then need a snapshot
 	}
@@ -44,9 +45,9 @@ func Churn(seed uint64) Config {
 	if c.chooses("lagging member", 200) {
 		c.removeBesideLaggard()
 	}
-	for range 1 + Below(c.draw(), 3) {
+	for range 1 + sim.Below(c.draw(), 3) {
 		c.changeMembers()
-		if Happens(c.draw(), 500) {
+		if sim.Happens(c.draw(), 500) {
 			c.disturb()
 		}
 	}
@@ -54,7 +55,7 @@ func Churn(seed uint64) Config {
 		c.stepTogether()
 	}
 
-	slices.SortStableFunc(c.Faults, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(c.Faults, func(a, b sim.Fault) int { return cmp.Compare(a.At, b.At) })
 	c.For = slices.Max(c.moments) + time.Second
 	cfg := Random(c.Config)
 	cfg.CautiousForget = cfg.CautiousForget || c.restartsDuringAFault()
@@ -63,7 +64,7 @@ func Churn(seed uint64) Config {
 
 // A churn is a run of Churn while it is being drawn.
 type churn struct {
-	Config
+	run
 	// spared is a machine that keeps its disk and its membership, and whose clock is never off by a
 	// minute, so that the cluster can survive.
 	spared  int
@@ -73,33 +74,33 @@ type churn struct {
 
 func (c *churn) draw() uint64 {
 	c.draws++
-	return Rand(c.Seed, "churn", c.draws)
+	return sim.Rand(c.Seed, "churn", c.draws)
 }
 
 // moment draws a time shortly after the beginning or the end of an earlier fault.
 func (c *churn) moment() time.Duration {
-	earlier := oneOf(c.draw(), c.moments...)
-	within := oneOf(c.draw(), 300*time.Millisecond, time.Second, 4*time.Second)
-	return earlier + Between(c.draw(), 0, within)
+	earlier := sim.OneOf(c.draw(), c.moments...)
+	within := sim.OneOf(c.draw(), 300*time.Millisecond, time.Second, 4*time.Second)
+	return earlier + sim.Between(c.draw(), 0, within)
 }
 
 // span draws how long a fault lasts.
 func (c *churn) span() time.Duration {
-	longest := oneOf(c.draw(), time.Second, 4*time.Second, 8*time.Second)
-	return Between(c.draw(), 50*time.Millisecond, longest)
+	longest := sim.OneOf(c.draw(), time.Second, 4*time.Second, 8*time.Second)
+	return sim.Between(c.draw(), 50*time.Millisecond, longest)
 }
 
 // smallStep draws an error of a clock, in either direction, that nodes wait out without a removal.
 func (c *churn) smallStep() time.Duration {
-	largest := oneOf(c.draw(), time.Second, 3*time.Second, 15*time.Second, 55*time.Second)
-	return Between(c.draw(), -largest, largest)
+	largest := sim.OneOf(c.draw(), time.Second, 3*time.Second, 15*time.Second, 55*time.Second)
+	return sim.Between(c.draw(), -largest, largest)
 }
 
 // shuffled returns all machines in a random order.
 func (c *churn) shuffled() []int {
 	salt := c.draw()
 	all := c.otherMachines(nil)
-	slices.SortFunc(all, func(a, b int) int { return cmp.Compare(Mix(salt+uint64(a)), Mix(salt+uint64(b))) })
+	slices.SortFunc(all, func(a, b int) int { return cmp.Compare(sim.Mix(salt+uint64(a)), sim.Mix(salt+uint64(b))) })
 	return all
 }
 
@@ -108,7 +109,7 @@ func (c *churn) victims(n int) []int {
 	return slices.DeleteFunc(c.shuffled(), func(m int) bool { return m == c.spared })[:n]
 }
 
-func (c *churn) add(f Fault) {
+func (c *churn) add(f sim.Fault) {
 	f.ID = uint64(len(c.Faults) + 1)
 	for _, machines := range f.Targets() {
 		*machines = slices.Sorted(slices.Values(*machines))
@@ -120,8 +121,8 @@ func (c *churn) add(f Fault) {
 // restartsDuringAFault reports whether a crash ends before some other fault does, which may then
 // keep the machine from learning that it was removed.
 func (c *churn) restartsDuringAFault() bool {
-	return slices.ContainsFunc(c.Faults, func(crash Fault) bool {
-		outlasts := func(other Fault) bool { return other.At+other.For > crash.At+crash.For }
+	return slices.ContainsFunc(c.Faults, func(crash sim.Fault) bool {
+		outlasts := func(other sim.Fault) bool { return other.At+other.For > crash.At+crash.For }
 		return fault.Is[fault.ProcCrash](crash.Spec) && slices.ContainsFunc(c.Faults, outlasts)
 	})
 }
@@ -129,17 +130,17 @@ func (c *churn) restartsDuringAFault() bool {
 // stepMinority steps the clocks of a minority, usually behind a partition, where no peer can
 // contradict them.
 func (c *churn) stepMinority() {
-	on := c.victims(oneOf(c.draw(), 1, 1, (c.Nodes-1)/2))
-	by := oneOf(c.draw(), time.Hour, time.Hour, time.Hour, -time.Hour, c.smallStep())
-	step := Fault{Spec: fault.ClockStep{By: by}, At: c.moment(), For: c.span(), On: on}
-	if Happens(c.draw(), 800) {
-		cut := Fault{Spec: fault.NetIsolate{}, At: step.At, For: 6*time.Second + c.span(), On: on}
-		cut.At += oneOf(c.draw(), 0, Between(c.draw(), 0, time.Second))
+	on := c.victims(sim.OneOf(c.draw(), 1, 1, (c.Nodes-1)/2))
+	by := sim.OneOf(c.draw(), time.Hour, time.Hour, time.Hour, -time.Hour, c.smallStep())
+	step := sim.Fault{Spec: fault.ClockStep{By: by}, At: c.moment(), For: c.span(), On: on}
+	if sim.Happens(c.draw(), 800) {
+		cut := sim.Fault{Spec: fault.NetIsolate{}, At: step.At, For: 6*time.Second + c.span(), On: on}
+		cut.At += sim.OneOf(c.draw(), 0, sim.Between(c.draw(), 0, time.Second))
 		c.add(cut)
-		step.At += oneOf(c.draw(), 0, 0, MaxSuspicion)
+		step.At += sim.OneOf(c.draw(), 0, 0, sim.MaxSuspicion)
 		step.For += cut.For
-		if Happens(c.draw(), 400) { // a restart makes the nodes forget the clocks of their peers
-			c.add(Fault{Spec: fault.ProcCrash{}, At: cut.At, For: 500 * time.Millisecond, On: on})
+		if sim.Happens(c.draw(), 400) { // a restart makes the nodes forget the clocks of their peers
+			c.add(sim.Fault{Spec: fault.ProcCrash{}, At: cut.At, For: 500 * time.Millisecond, On: on})
 		}
 	}
 	c.add(step)
@@ -148,34 +149,34 @@ func (c *churn) stepMinority() {
 // stepTogether steps the clocks of one region or of all machines, as a shared time server would.
 func (c *churn) stepTogether() {
 	on := c.otherMachines(nil)
-	if Happens(c.draw(), 500) {
+	if sim.Happens(c.draw(), 500) {
 		cluster := Random(c.Config) // the seed chooses the regions
-		on = cluster.Topology.Machines(int(Below(c.draw(), uint64(cluster.Regions))))
+		on = cluster.Topology.Machines(int(sim.Below(c.draw(), uint64(cluster.Regions))))
 	}
-	c.add(Fault{Spec: fault.ClockStep{By: c.smallStep()}, At: c.moment(), For: c.span(), On: on})
+	c.add(sim.Fault{Spec: fault.ClockStep{By: c.smallStep()}, At: c.moment(), For: c.span(), On: on})
 }
 
 // loseMajority destroys the disks of half of the machines, rounded up, which calls for a recovery.
 func (c *churn) loseMajority() {
-	c.add(Fault{Spec: fault.ClusterLoseMajority{}, At: c.moment(), For: c.span(), On: c.victims((c.Nodes + 1) / 2)})
+	c.add(sim.Fault{Spec: fault.ClusterLoseMajority{}, At: c.moment(), For: c.span(), On: c.victims((c.Nodes + 1) / 2)})
 }
 
 // loseHolders removes two members in turn, while full disks keep the others from fetching their
 // writes.
 func (c *churn) loseHolders() {
 	holders := c.victims(2)
-	fullAt := oneOf(c.draw(), 0, c.moment())
+	fullAt := sim.OneOf(c.draw(), 0, c.moment())
 	at := fullAt
 	for _, m := range holders {
 		at += 2*time.Second + c.span()
 		c.forget(at, m)
 	}
-	c.add(Fault{Spec: fault.DiskFull{}, At: fullAt, For: at - fullAt + c.span(), On: c.otherMachines(holders)})
+	c.add(sim.Fault{Spec: fault.DiskFull{}, At: fullAt, For: at - fullAt + c.span(), On: c.otherMachines(holders)})
 }
 
 // forget has an operator ask the spared machine to remove some others, with a single request.
 func (c *churn) forget(at time.Duration, machines ...int) {
-	c.add(Fault{Spec: fault.MemberForget{}, At: at, For: time.Millisecond, On: machines, By: []int{c.spared}})
+	c.add(sim.Fault{Spec: fault.MemberForget{}, At: at, For: time.Millisecond, On: machines, By: []int{c.spared}})
 }
 
 // forgetTogether removes two members at once. If the others are a majority, the two may be down or
@@ -183,9 +184,9 @@ func (c *churn) forget(at time.Duration, machines ...int) {
 func (c *churn) forgetTogether() {
 	on := c.victims(2)
 	at := c.moment()
-	if outage := oneOf[fault.Spec](c.draw(), nil, fault.ProcCrash{}, fault.NetIsolate{}); outage != nil && c.Nodes >= 5 {
+	if outage := sim.OneOf[fault.Spec](c.draw(), nil, fault.ProcCrash{}, fault.NetIsolate{}); outage != nil && c.Nodes >= 5 {
 		before := c.span()
-		c.add(Fault{Spec: outage, At: at, For: before + c.span(), On: on})
+		c.add(sim.Fault{Spec: outage, At: at, For: before + c.span(), On: on})
 		at += before
 	}
 	c.forget(at, on...)
@@ -202,18 +203,18 @@ func (c *churn) forgetUnawares() {
 	if i := slices.IndexFunc(unaware[1:], func(m int) bool { return home[m] == home[removed] }); i >= 0 {
 		unaware[1] = unaware[1+i]
 	}
-	unaware = unaware[:oneOf(c.draw(), 1, 2, 2)]
+	unaware = unaware[:sim.OneOf(c.draw(), 1, 2, 2)]
 
 	at := c.moment()
 	end := at + 3*time.Second + c.span()
-	c.add(Fault{Spec: fault.NetEpochLoss{Probability: 1}, At: at, For: end - at, From: c.otherMachines(nil), To: unaware})
+	c.add(sim.Fault{Spec: fault.NetEpochLoss{Probability: 1}, At: at, For: end - at, From: c.otherMachines(nil), To: unaware})
 	c.forget(at, removed)
-	if Happens(c.draw(), 500) {
-		c.add(Fault{Spec: fault.NetIsolate{}, At: at, For: Between(c.draw(), 0, 3*time.Second), On: []int{removed}})
+	if sim.Happens(c.draw(), 500) {
+		c.add(sim.Fault{Spec: fault.NetIsolate{}, At: at, For: sim.Between(c.draw(), 0, 3*time.Second), On: []int{removed}})
 	}
-	if Happens(c.draw(), 500) {
-		cutAt := Between(c.draw(), at, end-time.Second)
-		c.add(Fault{Spec: fault.NetPartition{}, At: cutAt, For: end - cutAt, Groups: [][]int{{removed}, c.otherMachines(unaware)}})
+	if sim.Happens(c.draw(), 500) {
+		cutAt := sim.Between(c.draw(), at, end-time.Second)
+		c.add(sim.Fault{Spec: fault.NetPartition{}, At: cutAt, For: end - cutAt, Groups: [][]int{{removed}, c.otherMachines(unaware)}})
 	}
 }
 
@@ -222,24 +223,24 @@ func (c *churn) forgetUnawares() {
 func (c *churn) removeBesideLaggard() {
 	c.Pace = 300 * time.Millisecond // so that there are many writes to lack
 	victims := c.victims(2)
-	lag := Fault{At: c.moment(), For: 3*time.Second + c.span(), On: victims[:1]}
-	lag.Spec = oneOf[fault.Spec](c.draw(), fault.DiskFull{}, fault.DiskFull{}, fault.ProcCrash{}, fault.NetIsolate{})
-	at := lag.At + lag.For + Between(c.draw(), 0, 300*time.Millisecond)
+	lag := sim.Fault{At: c.moment(), For: 3*time.Second + c.span(), On: victims[:1]}
+	lag.Spec = sim.OneOf[fault.Spec](c.draw(), fault.DiskFull{}, fault.DiskFull{}, fault.ProcCrash{}, fault.NetIsolate{})
+	at := lag.At + lag.For + sim.Between(c.draw(), 0, 300*time.Millisecond)
 	if fault.Is[fault.DiskFull](lag.Spec) {
 		lag.For += c.span()
 	}
 	c.add(lag)
-	if Happens(c.draw(), 500) {
+	if sim.Happens(c.draw(), 500) {
 		c.forget(at, victims[1])
 	} else {
-		c.add(Fault{Spec: fault.MemberLeave{}, At: at, For: c.span(), On: victims[1:]})
+		c.add(sim.Fault{Spec: fault.MemberLeave{}, At: at, For: c.span(), On: victims[1:]})
 	}
 }
 
 // changeMembers adds, removes or replaces a member.
 func (c *churn) changeMembers() {
-	f := Fault{At: c.moment(), For: c.span(), On: c.victims(1)}
-	f.Spec = oneOf[fault.Spec](c.draw(),
+	f := sim.Fault{At: c.moment(), For: c.span(), On: c.victims(1)}
+	f.Spec = sim.OneOf[fault.Spec](c.draw(),
 		fault.MemberJoin{},
 		fault.MemberLeave{}, fault.MemberLeave{}, fault.MemberInterruptDrain{},
 		fault.MemberForget{}, fault.MemberForget{}, fault.MemberForget{},
@@ -252,12 +253,12 @@ func (c *churn) changeMembers() {
 	case fault.ProcRestore: // the engine skips a rollback that is too short for peers to notice
 		f.For += 4 * time.Second
 	case fault.MemberForget:
-		if outage := oneOf[fault.Spec](c.draw(), nil, fault.ProcCrash{}, fault.NetIsolate{}); outage != nil {
-			c.add(Fault{Spec: outage, At: f.At, For: f.For + c.span(), On: f.On})
+		if outage := sim.OneOf[fault.Spec](c.draw(), nil, fault.ProcCrash{}, fault.NetIsolate{}); outage != nil {
+			c.add(sim.Fault{Spec: outage, At: f.At, For: f.For + c.span(), On: f.On})
 			f.At += f.For
 		}
 		f.For = time.Millisecond
-		f.By = []int{oneOf(c.draw(), c.otherMachines(f.On)...)}
+		f.By = []int{sim.OneOf(c.draw(), c.otherMachines(f.On)...)}
 	}
 	c.add(f)
 }
@@ -265,9 +266,9 @@ func (c *churn) changeMembers() {
 // disturb adds a fault that leaves the members as they are.
 func (c *churn) disturb() {
 	machines := c.shuffled()
-	some := 1 + Below(c.draw(), 2)
-	f := Fault{At: c.moment(), For: c.span()}
-	f.Spec = oneOf[fault.Spec](c.draw(),
+	some := 1 + sim.Below(c.draw(), 2)
+	f := sim.Fault{At: c.moment(), For: c.span()}
+	f.Spec = sim.OneOf[fault.Spec](c.draw(),
 		fault.ProcCrash{}, fault.ProcCrashOnVote{}, fault.ProcCrashOnSnapshot{}, fault.ProcPause{},
 		fault.NetIsolate{}, fault.NetCut{}, fault.NetCut{},
 		fault.NetEpochLoss{Probability: 1}, fault.NetSnapshotLoss{Probability: 1},
