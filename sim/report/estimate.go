@@ -150,3 +150,37 @@ func (s sample) estimate(unit string) *Estimate {
 	}
 	return e
 }
+
+// An Estimate is the mean of a metric over the seeds that had something to measure.
+type Estimate struct {
+	Mean float64 `json:"mean"`
+	// Interval is the 95 % confidence interval of the mean. It is nil for a single seed.
+	Interval *Interval `json:"interval,omitempty"`
+	Seeds    int       `json:"seeds"`
+	// Samples and Missing are totals over the seeds; see scenario.Measurement. If Censored is true,
+	// the value of some seed is only a lower bound. Then so is Mean, and there is no Interval.
+	Samples  uint64 `json:"samples"`
+	Missing  uint64 `json:"missing,omitempty"`
+	Censored bool   `json:"censored,omitempty"`
+	Text     string `json:"text"` // such as "34.1 ± 2.0 ms", or "50.0 % (0.0 to 100.0)" if the interval is cut off
+	// Limits has the values between which the scenario expects the metric in every run.
+	scenario.Limits
+}
+
+// An Interval is a confidence interval by Student's t distribution, without the values that its
+// metric cannot have. Cutting those off does not lower the confidence, because the true mean is
+// never among them.
+type Interval struct {
+	Low  float64 `json:"low"`
+	High float64 `json:"high"`
+}
+
+// newInterval returns the possible values within mean ± margin. No metric is negative, and no share
+// exceeds 1.
+func newInterval(mean, margin float64, unit string) *Interval {
+	in := &Interval{Low: max(mean-margin, 0), High: mean + margin}
+	if unit == "share" {
+		in.High = min(in.High, 1)
+	}
+	return in
+}
