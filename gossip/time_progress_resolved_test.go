@@ -11,7 +11,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/engine"
 	"hearsay/sim/explore"
 	"hearsay/sim/invariant"

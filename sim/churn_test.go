@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/generate"

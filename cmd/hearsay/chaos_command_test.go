@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/consistency/application"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"

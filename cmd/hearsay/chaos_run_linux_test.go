@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 func TestKilledRunLeavesNoNodes(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/cmd/internal/live"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )

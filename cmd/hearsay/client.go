@@ -15,9 +15,9 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/io/atomicfile"
+	"hearsay/node/io/bounded"
 	"hearsay/node/kv"
-	"hearsay/node/security/atomicfile"
-	"hearsay/node/security/bounded"
 )
 
 // defaultAPI is the client port of the first node of 'hearsay dev'.

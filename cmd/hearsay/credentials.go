@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/secret"
 )
 

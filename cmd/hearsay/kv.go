@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 func newKV() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // savedForms returns a JSON text as people and their programs save it. The text has a line for each

@@ -17,8 +17,8 @@ import (
 	"hearsay/clock"
 	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
+	"hearsay/node/io/bounded"
 	"hearsay/node/kv"
-	"hearsay/node/security/bounded"
 )
 
 func newKey(flags *kvFlags) *cobra.Command {

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/term"
 
 	"hearsay/cmd/internal/command"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/secret"
 )
 

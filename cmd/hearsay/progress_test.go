@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A log file gets no control characters, and nothing at all from a command that finishes quickly.

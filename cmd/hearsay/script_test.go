@@ -9,7 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // TestScripts runs the files in testdata/script, which test commands that need no cluster. The

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 	"go.uber.org/zap"
 
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/testsupport/testenv"
 )
 
 // A sample is a secret as a user might paste it.

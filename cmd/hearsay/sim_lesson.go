@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/scenario"

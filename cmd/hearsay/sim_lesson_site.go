@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/command"
-	"hearsay/node/security/atomicfile"
+	"hearsay/node/io/atomicfile"
 	"hearsay/node/server/guard"
 	"hearsay/sim/lesson"
 	"hearsay/sim/web"

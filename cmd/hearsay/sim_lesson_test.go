@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/web"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/server/version"
 	"hearsay/sim/explore"
 )

@@ -9,7 +9,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

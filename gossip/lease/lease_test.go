@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // seeds is the number of random runs in a test.

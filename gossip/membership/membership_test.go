@@ -8,7 +8,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

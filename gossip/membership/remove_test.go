@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/gossip/membership"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

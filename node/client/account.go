@@ -14,7 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a

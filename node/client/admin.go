@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/store"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/bubble"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/secret"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A hostileServer responds to every request with its body, or never if that is nil.

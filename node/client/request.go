@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"sync/atomic"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // maxResponse is the largest response body that is read into memory, in bytes.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/certs"
 	"hearsay/node/server"
 )

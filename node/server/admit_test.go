@@ -14,9 +14,9 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

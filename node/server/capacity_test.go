@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/testsupport/testenv"
 )
 
 var idle = flag.Bool("idle", false, "the machine is idle, so TestNodeServesTheDocumentedLoad uses TLS at every size")

@@ -15,8 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"hearsay/node/security/atomicfile"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/atomicfile"
+	"hearsay/node/io/bounded"
 	"hearsay/node/server/version"
 	"hearsay/store"
 	"hearsay/store/pebblestore"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/node"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/store"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/testsupport/testenv"
 )
 
 // waitingConfig returns the config of a node on an empty directory that waits for a cluster, even

@@ -13,8 +13,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A brokenUpstream sends the start of a response, and then fails like a process that has crashed.

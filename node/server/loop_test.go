@@ -18,8 +18,8 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/store"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 func TestVisibilityByRegion(t *testing.T) {

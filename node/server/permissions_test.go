@@ -10,7 +10,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 func TestLoosePermissionsAreLogged(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

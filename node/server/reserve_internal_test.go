@@ -21,10 +21,10 @@ import (
 
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/internal/budget"
 	"hearsay/node/server/internal/budget/budgettest"
 	"hearsay/node/server/monitor"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/store"
 )
 

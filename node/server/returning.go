@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/server/api"
 	"hearsay/node/server/backup"
 )

@@ -24,10 +24,10 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/transport"
+	"hearsay/node/testsupport/testenv"
 )
 
 // overwrite copies a file in place, which is not atomic.

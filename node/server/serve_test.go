@@ -19,9 +19,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/bubble"
 )
 
 // pipes is a listener with in-memory connections, so that time in a synctest bubble advances while

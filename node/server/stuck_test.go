@@ -14,9 +14,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"hearsay/node"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

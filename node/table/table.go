@@ -16,7 +16,7 @@ import (
 	"strings"
 	"unicode"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // Limits of a table.

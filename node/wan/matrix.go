@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/wan/latency"
 )
 

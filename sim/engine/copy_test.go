@@ -9,7 +9,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/generate"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/generate"
 )

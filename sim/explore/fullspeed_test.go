@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/engine"
 	"hearsay/sim/explore"
 	"hearsay/sim/invariant"

@@ -12,7 +12,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"

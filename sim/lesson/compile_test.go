@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/yamlfile"

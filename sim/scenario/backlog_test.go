@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // A backlogCase has a link of 1 MB/s from region a to region b. In the first second, a client in a

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 )
 

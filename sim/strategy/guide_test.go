@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // namedBlock matches a code block whose first line is a comment with the name of a file.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // This file compares the propagation under each network and disk fault with that of a plain stream,

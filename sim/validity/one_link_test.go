@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // This file tests the promise "One degraded link" of docs/guarantees.md. It judges each run by its

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A fakeNode returns the status of its response, and how long that takes in virtual time.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 )
 

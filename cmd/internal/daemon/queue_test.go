@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 func newTestLog(to io.Writer) (*zap.Logger, *Queue) {

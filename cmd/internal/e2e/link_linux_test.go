@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 var (

@@ -13,7 +13,7 @@ import (
 	"regexp"
 	"slices"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/sim"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"unicode"
 
-	"hearsay/node/security/atomicfile"
+	"hearsay/node/io/atomicfile"
 	"hearsay/sim/scenario"
 )
 

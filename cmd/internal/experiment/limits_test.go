@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 func writeFile(t *testing.T, dir, name, text string) string {

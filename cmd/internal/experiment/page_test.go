@@ -12,7 +12,7 @@ import (
 
 	"hearsay/cmd/internal/live"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )

@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // A Shard is one of Count consecutive parts of a job's runs. Index counts from 0, like the

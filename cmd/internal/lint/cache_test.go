@@ -10,9 +10,9 @@ import (
 // knownToTheCache lists the packages whose tests run the go command only on source that the test
 // cache already knows.
 var knownToTheCache = map[string]bool{
-	"cmd/internal/lint":     true, // opens every directory of the module
-	"node/nodetest/testenv": true, // builds a module that the tests write
-	"sim/engine":            true, // builds its own tests again
+	"cmd/internal/lint":        true, // opens every directory of the module
+	"node/testsupport/testenv": true, // builds a module that the tests write
+	"sim/engine":               true, // builds its own tests again
 }
 
 // TestBuiltProgramsAreInputsOfTheCache checks that 'go test' cannot repeat an earlier pass after a

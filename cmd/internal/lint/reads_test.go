@@ -19,7 +19,7 @@ func TestReadsAreBounded(t *testing.T) {
 	wholeRead := regexp.MustCompile(`\b(os\.ReadFile|io\.ReadAll)\(`)
 	limited := regexp.MustCompile(`ReadAll\((io\.LimitReader|http\.MaxBytesReader)\(`)
 	for dir, files := range sources(t) {
-		if dir == "node/security/bounded" || slices.Contains(ownInput, dir) {
+		if dir == "node/io/bounded" || slices.Contains(ownInput, dir) {
 			continue
 		}
 		for _, file := range files {
@@ -29,7 +29,7 @@ func TestReadsAreBounded(t *testing.T) {
 			}
 			for i, line := range strings.Split(string(text), "\n") {
 				if wholeRead.MatchString(line) && !limited.MatchString(line) {
-					t.Errorf("%s:%d reads without a limit: use node/security/bounded, and list the limit in its README.md", file, i+1)
+					t.Errorf("%s:%d reads without a limit: use node/io/bounded, and list the limit in its README.md", file, i+1)
 				}
 			}
 		}

@@ -13,8 +13,8 @@ import (
 
 	"hearsay/cmd/internal/containers"
 	"hearsay/node/client"
+	"hearsay/node/io/bounded"
 	"hearsay/node/kv/profile"
-	"hearsay/node/security/bounded"
 	"hearsay/node/security/secret"
 	"hearsay/sim/scenario"
 	"hearsay/sim/yamlfile"

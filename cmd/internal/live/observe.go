@@ -14,7 +14,7 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/node/server/backup"
 	"hearsay/sim"
 	"hearsay/sim/consistency"

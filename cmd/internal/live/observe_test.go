@@ -12,8 +12,8 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/sim"
 	"hearsay/store"
 )

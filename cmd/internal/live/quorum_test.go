@@ -12,7 +12,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/kv/bookmark"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )

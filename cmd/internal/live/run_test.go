@@ -13,7 +13,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 // counting returns a copy of a that counts its requests, by method and last part of the path.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"hearsay/node/security/atomicfile"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/atomicfile"
+	"hearsay/node/io/bounded"
 )
 
 // A Directory is the path of a new directory to export to. Each namespace becomes one file in the

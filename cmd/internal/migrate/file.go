@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // A File is a text that can be read more than once, so that a command can check all of it before it

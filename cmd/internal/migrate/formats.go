@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // Keys returns the keys in f, which is the input of 'wrangler kv bulk get' and 'bulk delete'.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // maxItem is the maximum size in bytes of one JSON item. It is enough for the largest value even if

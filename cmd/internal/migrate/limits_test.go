@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/bubble"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
+	"hearsay/node/testsupport/bubble"
 )
 
 func TestStateLimits(t *testing.T) {

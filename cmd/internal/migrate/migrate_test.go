@@ -16,13 +16,13 @@ import (
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/io/bounded"
 	"hearsay/node/kv"
-	"hearsay/node/nodetest/bubble"
-	"hearsay/node/nodetest/testenv"
-	"hearsay/node/security/bounded"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"
+	"hearsay/node/testsupport/bubble"
+	"hearsay/node/testsupport/testenv"
 )
 
 // A testAccount is an Account whose requests a test can intercept.

@@ -15,8 +15,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"hearsay/node"
+	"hearsay/node/io/bounded"
 	"hearsay/node/kv"
-	"hearsay/node/security/bounded"
 )
 
 // indexDir is the directory in which Miniflare stores the keys of each namespace, as HASH.sqlite.

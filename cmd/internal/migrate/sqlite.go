@@ -22,7 +22,7 @@ import (
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 const (

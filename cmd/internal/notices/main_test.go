@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 func readFile(t *testing.T, path string) string {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/security/atomicfile"
+	"hearsay/node/io/atomicfile"
 	"hearsay/node/server/backup"
 )
 

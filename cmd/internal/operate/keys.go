@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"hearsay/node/client"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 func TestListingLimit(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/examples"
 	"hearsay/sim/scenario"

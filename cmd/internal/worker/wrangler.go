@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/command"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // pinnedWranglers are the versions of wrangler that hearsay installs for a project that has none.

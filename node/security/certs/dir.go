@@ -23,8 +23,8 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/node/security/atomicfile"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/atomicfile"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/secret"
 )
 

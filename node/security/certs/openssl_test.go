@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
+	"hearsay/node/testsupport/testenv"
 )
 
 // shell runs script in dir, and returns its standard output.

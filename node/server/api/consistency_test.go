@@ -9,9 +9,9 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
+	"hearsay/node/testsupport/bubble"
 )
 
 func TestParseAck(t *testing.T) {

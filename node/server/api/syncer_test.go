@@ -14,10 +14,10 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/store"
 )
 

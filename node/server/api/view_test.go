@@ -13,9 +13,9 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A viewResult is the outcome of AwaitView.

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"syscall"
 
-	"hearsay/node/security/atomicfile"
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/atomicfile"
+	"hearsay/node/io/bounded"
 	"hearsay/node/security/secret"
 )
 

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 const readBytes = 64 << 10 // size of a Reader's buffer

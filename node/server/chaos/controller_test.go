@@ -15,8 +15,8 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/node/wan"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 // A faultPort is an admin port that needs no network, so that tests can use virtual time.

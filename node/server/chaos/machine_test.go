@@ -13,8 +13,8 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node/fault"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/node/wan"
 )
 

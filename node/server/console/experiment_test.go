@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 func putExperiment(t *testing.T, l *latestExperiment, body string, want int) {

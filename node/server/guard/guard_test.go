@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 var accept = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 // Interval is the time between two polls. A change takes effect within two intervals.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 func number(contents [][]byte) (int, error) { return strconv.Atoi(string(contents[0])) }

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"hearsay/node"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"
+	"hearsay/node/testsupport/testenv"
 )
 
 func TestBulk(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/scenario"
 )
 

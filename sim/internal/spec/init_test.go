@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/internal/spec"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim/internal/spec"
 )
 

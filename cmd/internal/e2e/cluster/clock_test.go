@@ -8,7 +8,7 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 // A wrong time server sets all clocks a day ahead, and then corrects them.

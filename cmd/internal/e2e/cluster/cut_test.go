@@ -13,9 +13,9 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node"
 	"hearsay/node/nodetest"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 var kills = flag.Int("kills", 20, "number of kills in TestKill")

@@ -22,8 +22,8 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node"
 	"hearsay/node/nodetest"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
+	"hearsay/node/testsupport/testenv"
 )
 
 var largePuts = flag.Int("large", 6, "number of values of 25 MiB in TestLargeValues")

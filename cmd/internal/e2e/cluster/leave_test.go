@@ -10,7 +10,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
 	"hearsay/node/client/diagnosis"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

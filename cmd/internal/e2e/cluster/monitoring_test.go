@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 const monitoringDir = "../../../../deploy/monitoring/"

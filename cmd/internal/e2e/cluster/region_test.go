@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 )
 
 var regionFor = flag.Duration("region", 15*time.Second, "duration of the faults in TestRegion")

@@ -13,7 +13,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
 

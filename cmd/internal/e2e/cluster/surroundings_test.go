@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/nodetest/testenv"
+	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 )
 

@@ -21,8 +21,8 @@ import (
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
 	"hearsay/node/client/diagnosis"
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server/version"
+	"hearsay/node/testsupport/testenv"
 )
 
 const nextVersion = "99.0.0"

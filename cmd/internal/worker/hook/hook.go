@@ -23,7 +23,7 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 //go:embed *.cjs *.mjs

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 	"hearsay/sim/yamlfile"
 )
 

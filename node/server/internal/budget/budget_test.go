@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 const mib = 1 << 20

@@ -9,8 +9,8 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/clonecheck"
-	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/internal/transport"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/node/wan"
 	"hearsay/store"
 )

@@ -22,9 +22,9 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
 	"hearsay/node/server/internal/transport"
+	"hearsay/node/testsupport/testenv"
 )
 
 const (

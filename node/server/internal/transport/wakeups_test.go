@@ -6,7 +6,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 	"hearsay/node/wan"
 	"hearsay/store"
 )

@@ -11,8 +11,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/nodetest/race"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/race"
 )
 
 // Growth returns a function that reports by how many bytes the reachable objects and the stacks

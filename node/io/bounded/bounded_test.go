@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 func wantError(t *testing.T, err error, text string) {

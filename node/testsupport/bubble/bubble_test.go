@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/nodetest/bubble"
+	"hearsay/node/testsupport/bubble"
 )
 
 // With synctest.Test, this test crashes under the race detector.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/security/bounded"
+	"hearsay/node/io/bounded"
 )
 
 func TestText(t *testing.T) {

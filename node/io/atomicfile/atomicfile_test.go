@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"hearsay/node/security/atomicfile"
+	"hearsay/node/io/atomicfile"
 )
 
 func TestWrite(t *testing.T) {

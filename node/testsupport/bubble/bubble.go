@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/node/nodetest/race"
+	"hearsay/node/testsupport/race"
 )
 
 // Test is [synctest.Test], but uses one processor under the race detector. The detector still

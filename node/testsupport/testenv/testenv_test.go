@@ -24,7 +24,7 @@ func TestLongTestsRunOnlyOnRequest(t *testing.T) {
 	}
 	const (
 		ran     = "--- PASS"
-		skipped = "needs Helm; run it with: LONG_TESTS=1 go test hearsay/node/nodetest/testenv " +
+		skipped = "needs Helm; run it with: LONG_TESTS=1 go test hearsay/node/testsupport/testenv " +
 			"-count=1 -timeout=30m -run '^TestLongTestsRunOnlyOnRequest$'"
 	)
 	for _, tt := range []struct {
