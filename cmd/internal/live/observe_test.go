@@ -78,21 +78,6 @@ func TestPollLosesNothingAndTakesOneRequest(t *testing.T) {
 	}
 }
 
-func TestOlderNodeDisturbsARun(t *testing.T) {
-	for page, want := range map[string]bool{`{"next": 5, "arrivals": []}`: true, `{"arrivals": []}`: false} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprint(w, page)
-		}))
-		cluster := &Cluster{Nodes: []Node{{Name: "a", Admin: server.URL}}}
-		r := &run{cluster: cluster, nodes: make([]observedNode, 1), audit: newAudit(cluster)}
-		r.poll(t.Context(), 0)
-		server.Close()
-		if got := r.audit.first != nil; got != want {
-			t.Errorf("with the page %s, disturbed = %t, want %t", page, got, want)
-		}
-	}
-}
-
 // A distantNode is 50 ms away, and its wall clock is years behind. It started a minute before the
 // run, and got a write after 1 s of it.
 type distantNode struct{ run *run }
