@@ -44,7 +44,7 @@ const (
 
 // dataFormat is the format version of the data directory. Increment it whenever the previous
 // release would misread a directory of this one. This release must then convert every format
-// from 5 on, which is that of release 0.1.0; see docs/upgrades.md.
+// from 5 on, which is that of release 0.1.0; see CONTRIBUTING.md.
 const dataFormat = 5
 
 // openDirectory opens and locks the directory at path, creating it if necessary. It generates a

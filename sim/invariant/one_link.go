@@ -8,7 +8,7 @@ import (
 )
 
 // This file has the conditions under which one degraded link may cost no more than the bound, as
-// docs/guarantees.md states them.
+// gossip/DESIGN.md states them.
 
 const (
 	// The shortest bound that is promised, in time, in status intervals, and in maximum skews.

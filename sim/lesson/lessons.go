@@ -1,7 +1,7 @@
 // Package lesson contains the lessons, sandboxes and games of the web UI, and compiles those that
 // lecturers write. Each is a scenario file with a script and explanatory texts. Compile converts it
-// to the types of package play, so that the browser does not need a YAML parser. docs/teaching.md
-// describes the format.
+// to the types of package play, so that the browser does not need a YAML parser.
+// docs/lesson-format.md describes the format.
 package lesson
 
 import (

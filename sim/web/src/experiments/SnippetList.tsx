@@ -26,8 +26,8 @@ export function SnippetList({ name, add }: { name: string; add: Add }) {
             </p>
             <Lines title="Metrics" field="assert" snippets={value.metrics} add={add} />
             <p class="note">
-              In the repository, <code>docs/recipes.md</code> has recipes, and <code>docs/scenarios.md</code> lists
-              every field.
+              In the repository, <code>docs/recipes.md</code> has recipes, and <code>docs/scenarios.md</code> leads
+              to every field.
             </p>
           </>
         )}
