@@ -74,7 +74,9 @@ func (w *World) Bookmark(session int) (store.Bookmark, error) {
 }
 
 // FaultsSince implements sim.Cluster.
-func (w *World) FaultsSince(since time.Duration) []*sim.Fault { return w.faults.between(since, w.now) }
+func (w *World) FaultsSince(since time.Duration) []*sim.Fault {
+	return w.faults.between(since, w.now, w.network.heldUntil)
+}
 
 // Replicas returns the contents of all running machines or, with Config.Core, of those in the core.
 func (w *World) Replicas() []sim.Replica {
