@@ -117,7 +117,11 @@ func (r *reader) interRegion(s *networkSpec, regions []region, jitter sim.Distri
 		switch rtt, measured := latency.RTT(measuredAs[from.Code], measuredAs[to.Code]); {
 		case preset == "wan/aws", preset == "" && measured && !hasOwnFormula:
 			if !measured {
-				r.fail(from.node, "wan/aws has no delay between %s and %s; its regions are %s",
+				unknown := from
+				if measuredAs[from.Code] != "" {
+					unknown = to
+				}
+				r.fail(unknown.node, "wan/aws has no delay between %s and %s; its regions are %s",
 					from.Code, to.Code, strings.Join(latency.Regions(), ", "))
 			}
 			return sim.Path{Least: rtt / 2, Jitter: g.jitter}

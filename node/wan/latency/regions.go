@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // A Region is one of the places that have a built-in name.
@@ -70,7 +71,7 @@ func CheckRegionName(name string) error {
 	if name == valid && name != "" {
 		return nil
 	}
-	if valid == "" {
+	if valid == "" || strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII }) { // not z-rich
 		valid = "eu-west"
 	}
 	return fmt.Errorf("invalid region name %.40q; use up to %d characters from a-z, 0-9 and -, starting with a letter, as in %s",

@@ -33,3 +33,9 @@ func TestInvalidRegionNameGetsASuggestion(t *testing.T) {
 		}
 	}
 }
+
+func TestNameWithAnAccentGetsNoBrokenSuggestion(t *testing.T) {
+	if err := CheckRegionName("zürich"); err == nil || !strings.HasSuffix(err.Error(), "as in eu-west") {
+		t.Errorf("CheckRegionName = %v, want the general example", err)
+	}
+}
