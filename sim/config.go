@@ -16,8 +16,8 @@ import (
 // clients and no faults, unless its comment names a default. The seed chooses no field.
 //
 // Package generate fills a Config from a seed. Package scenario fills one from a file and the
-// defaults of docs/scenarios.md and docs/workloads.md. Nothing that runs or checks a Config asks who
-// made it.
+// defaults of docs/scenarios.md and docs/workloads.md. Nothing that runs or checks a Config asks
+// who made it.
 type Config struct {
 	Seed uint64
 

@@ -191,8 +191,8 @@ type Cluster interface {
 	// Bookmark decodes the current bookmark of a session.
 	Bookmark(session int) (store.Bookmark, error)
 	// FaultsSince returns the faults that have been active at any moment since that time. A delay
-	// counts as active while a message that it holds blocks a stream. Each fault has the same pointer
-	// for the whole run.
+	// counts as active while a message that it holds blocks a stream. Each fault has the same
+	// pointer for the whole run.
 	FaultsSince(since time.Duration) []*Fault
 	// Damaged reports whether a disk.bit_rot fault has damaged an entry of a node, or the node has
 	// received a snapshot from such a node.

@@ -50,7 +50,8 @@ func runCounter(t *testing.T, script string, patienceSeconds int) counterRun {
 	}
 }
 
-// TestCounterExample runs both versions of the example application as docs/testing-applications.md shows.
+// TestCounterExample runs both versions of the example application as docs/testing-applications.md
+// shows.
 func TestCounterExample(t *testing.T) {
 	testenv.LongOnly(t, "runs a scenario in real time, and needs Node.js")
 	t.Run("broken", func(t *testing.T) {

@@ -23,9 +23,9 @@ import (
 
 // Random returns a complete run that looks for bugs. It keeps the fields of given that are not
 // zero, and fills in the others: with random clients and faults, with settings so small that a
-// short run reaches their limits, and with the choices of given.Seed. It always overwrites Noise and
-// CautiousForget. For a run without faults, set Faults to an empty slice. To turn another choice
-// off, clear its field in the result. given must be valid.
+// short run reaches their limits, and with the choices of given.Seed. It always overwrites Noise
+// and CautiousForget. For a run without faults, set Faults to an empty slice. To turn another
+// choice off, clear its field in the result. given must be valid.
 //
 // The choices depend on the fields that are set, so set those first. The command that replays a run
 // passes only the fields that [sim.Config.Flags] lists, so tests that loop over seeds should set no

@@ -17,7 +17,8 @@ import (
 var validity = flag.Bool("validity", false, "run the tests that compare the simulator with real nodes")
 
 // TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the
-// same result, and the metrics must agree. With -v, it prints the tables of sim/validity/real-nodes.md.
+// same result, and the metrics must agree. With -v, it prints the tables of
+// sim/validity/real-nodes.md.
 func TestSimulatorMatchesRealNodes(t *testing.T) {
 	if !*validity {
 		t.Skip("takes about twelve minutes on an idle machine; run it with 'make validity'")

@@ -93,7 +93,8 @@ type Copy struct {
 	// Expired counts the keys that were skipped because they expire sooner than Workers KV allows
 	// for a write.
 	Expired int `json:"expired"`
-	// Deleted counts the keys that were listed but have no value, as if they were deleted meanwhile.
+	// Deleted counts the keys that were listed but have no value, as if they were deleted
+	// meanwhile.
 	Deleted int `json:"deleted,omitempty"`
 	// Unreadable counts the keys that the source has, but does not return.
 	Unreadable int `json:"unreadable,omitempty"`

@@ -44,8 +44,8 @@ var inflationFactors = sync.OnceValue(func() map[[2]string]float64 {
 	return factors
 })
 
-// Inflation returns the factor by which real round trips between the continents of two places exceed
-// those of light in fiber.
+// Inflation returns the factor by which real round trips between the continents of two places
+// exceed those of light in fiber.
 func Inflation(a, b Place) float64 { return inflationFactors()[[2]string{a.Continent, b.Continent}] }
 
 // Percentiles describes a distribution of round-trip times.
