@@ -257,7 +257,7 @@ func TestReportWithoutPlotsOpensWithItsAnswer(t *testing.T) {
 	if first := b.eval(t, `document.querySelector("main section").id`); first != "results" {
 		t.Errorf("the report opens with %q, want the results", first)
 	}
-	checkContains(t, b.eval(t, `document.querySelector("main").textContent`), "Defaults in use: 20 sessions")
+	checkContains(t, b.eval(t, `document.querySelector("main").textContent`), "Defaults in use: 1200 sessions")
 }
 
 func TestPipeGetsFewLinesOfProgress(t *testing.T) {
