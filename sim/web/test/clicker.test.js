@@ -51,7 +51,8 @@ test("Page Down leads through the whole course, and Page Up shows the same slide
   const page = await visit(t, `?present#${presented[0].id}`, projector);
   const slides = await present(page);
   const pages = [...new Set(slides.map((s) => s.page))];
-  assert.deepEqual(pages.toSorted(), [...presented.map((l) => l.id), "models", "history", "glossary", "beyond"].toSorted());
+  const others = [...(presented === lessons ? ["models"] : []), "history", "glossary", "beyond"]; // the models come earlier
+  assert.deepEqual(pages.toSorted(), [...presented.map((l) => l.id), ...others].toSorted());
   t.diagnostic(pages.map((id) => `${id} ${slides.filter((s) => s.page === id).length}`).join(", "));
 
   await page.emulateMedia({ reducedMotion: "no-preference" }); // a run that starts would now be seen to play
