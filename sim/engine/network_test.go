@@ -36,7 +36,10 @@ func testNetwork(home ...int) *network {
 }
 
 // useStreams turns the links of n into streams.
-func useStreams(n *network) { n.lastArrival = make([]time.Duration, len(n.regions)*len(n.regions)) }
+func useStreams(n *network) {
+	n.lastArrival = make([]time.Duration, len(n.regions)*len(n.regions))
+	n.heldUntil = map[*sim.Fault]time.Duration{}
+}
 
 func TestNetworkFaults(t *testing.T) {
 	there, back := link{0, 1}, link{1, 0}
