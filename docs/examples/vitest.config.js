@@ -1,7 +1,7 @@
 // Each example is a project of Vitest. 'npm test' runs the example of the current directory, or all of them here.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { cloudflareTest } from "@cloudflare/vitest-pool-workers";
+import { cloudflareTest } from "@cloudflare/vitest-plugin";
 
 const here = import.meta.dirname;
 const all = readdirSync(here).filter((name) => existsSync(path.join(here, name, "wrangler.jsonc")));

@@ -133,20 +133,19 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 	if err := b.usable(); err != nil {
 		return nil, false, err
 	}
-	b.store.gcIndex.Scan(func(e *store.Entry) bool {
+	for e := range b.store.gcIndex.All() {
 		if !e.CanCollect(stable) {
-			return false
+			break
 		}
 		if current, changed := b.written(&e.Key); changed && current != e {
-			return true
+			continue
 		}
 		more = len(removed) >= limit
 		if more {
-			return false
+			break
 		}
 		removed = append(removed, e)
-		return true
-	})
+	}
 	for _, e := range removed {
 		if err := b.Remove(e.Key); err != nil {
 			return nil, false, err

@@ -32,7 +32,7 @@ func (s *Store) Crash() {
 func (s *Store) Copy() store.Store {
 	c := &Store{
 		snapshot: s.snapshot,
-		gcIndex:  s.gcIndex.IsoCopy(),
+		gcIndex:  s.gcIndex.Clone(),
 		logs:     map[store.Origin]*log{},
 		vector:   s.vector.Clone(),
 		trimmed:  s.trimmed.Clone(),

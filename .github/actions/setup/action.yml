@@ -5,11 +5,11 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         check-latest: true # the newest patch, even if the runner has an older one
     - uses: actions/setup-node@v6
       with:
-        node-version: 20 # the oldest that hearsay supports; the tests of current clients install their own
+        node-version: 26
     - name: Let tests create network namespaces without root
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash

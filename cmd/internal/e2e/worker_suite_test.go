@@ -68,7 +68,7 @@ func wantPassed(t *testing.T, r *suite.Report, want int) {
 
 func TestWorkerTestWithVitestInWorkerd(t *testing.T) {
 	t.Parallel()
-	for _, v := range []versions{oldest, current} { // the examples use the pinned versions
+	for _, v := range []versions{oldest, pinned, current} {
 		t.Run(v.dir, func(t *testing.T) {
 			t.Parallel()
 			r := v.app(t).test(t, "vitest", "--config=vitest.config.js")

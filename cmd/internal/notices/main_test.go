@@ -33,7 +33,7 @@ func TestNoticesHaveEveryKindOfSource(t *testing.T) {
 	for kind, want := range map[string]string{
 		"Go":                       `## Go, with its runtime and standard library: LICENSE\n(## .*\n)*\nCopyright 2009 The Go Authors`,
 		"a module under the MPL":   `hashicorp/memberlist@v.*: LICENSE\n`,
-		"a module of the engine":   `tidwall/btree@v.*: LICENSE\n`,
+		"a module of the engine":   `tidwall/btree/v2@v.*: LICENSE\n`,
 		"a module only for macOS":  `ncruces/go-strftime@v.*: LICENSE\n`,
 		"a NOTICE":                 `client_golang@v.*: NOTICE\n`,
 		"a package with its own":   `pebble/v2@v.*: internal/arenaskl/LICENSE\n`,

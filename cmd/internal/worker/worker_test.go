@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -43,26 +42,12 @@ func TestDevArgs(t *testing.T) {
 	}
 }
 
-func TestPinnedWranglerRunsOnTheUsersNode(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("PATH", dir)
-	for node, want := range map[string]string{
-		"v18.20.0": "",
-		"v20.20.2": "4.86.0",
-		"v22.12.0": "4.86.0",
-		"v22.19.0": "4.173.1",
-		"v24.1.0":  "4.173.1",
-	} {
-		if err := os.WriteFile(filepath.Join(dir, "node"), []byte("#!/bin/sh\necho "+node), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		got, err := pinnedWrangler(t.Context())
-		if got != want {
-			t.Errorf("Node.js %s gets %q, want %q", node, got, want)
-		}
-		if tooOld := want == ""; (err != nil) != tooOld {
-			t.Errorf("Node.js %s gets the error %v, want an error: %t", node, err, tooOld)
-		}
+func TestWranglerWithoutNodeSaysWhatToInstall(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("PATH", t.TempDir())
+	_, err := NewServerCommand(t.Context(), []string{"wrangler", "dev"}, func(text string) { t.Errorf("it says %q", text) })
+	if want := "needs Node.js; install version 26"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("NewServerCommand = %v, want %q", err, want)
 	}
 }
 

@@ -18,15 +18,9 @@ import (
 	"hearsay/node/io/bounded"
 )
 
-// pinnedWranglers are the versions of wrangler that hearsay installs for a project that has none.
-// It picks the first that supports the user's Node.js. cmd/internal/e2e tests both versions.
-var pinnedWranglers = []struct {
-	version string
-	node    []int // major and minor number of the oldest Node.js that it supports
-}{
-	{"4.173.1", []int{22, 19}},
-	{"4.86.0", []int{20, 3}},
-}
+// pinnedWrangler is the version of wrangler that hearsay installs for a project that has none.
+// cmd/internal/e2e tests that version.
+const pinnedWrangler = "4.178.0"
 
 // installWait limits how long npm may take to install wrangler.
 const installWait = 10 * time.Minute
@@ -117,7 +111,7 @@ func exists(path string) bool {
 }
 
 // NewServerCommand is like NewCommand, for a command that may run wrangler. If wrangler is neither
-// in the project nor in the PATH, it adds one of pinnedWranglers from the user's cache directory,
+// in the project nor in the PATH, it adds pinnedWrangler from the user's cache directory,
 // installing it there if necessary. It tells the user about this by calling say.
 func NewServerCommand(ctx context.Context, args []string, say func(string)) (command.Line, error) {
 	bins := projectBins()
@@ -128,20 +122,19 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (com
 		return withPath(args, bins), nil
 	}
 
-	version, err := pinnedWrangler(ctx)
-	if err != nil {
-		return command.Line{}, err
+	if _, err := exec.LookPath("node"); err != nil {
+		return command.Line{}, fmt.Errorf("wrangler needs Node.js; install version 26 or later: %w", err)
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return command.Line{}, fmt.Errorf("find a directory for wrangler: %w", err)
 	}
-	dir := filepath.Join(cache, "hearsay", "wrangler-"+version)
+	dir := filepath.Join(cache, "hearsay", "wrangler-"+pinnedWrangler)
 	if exists(dir) {
-		say(fmt.Sprintf("The project has no wrangler, so hearsay uses wrangler %s from %s.", version, dir))
+		say(fmt.Sprintf("The project has no wrangler, so hearsay uses wrangler %s from %s.", pinnedWrangler, dir))
 	} else {
-		say(fmt.Sprintf("The project has no wrangler, so hearsay installs wrangler %s into %s, once.", version, dir))
-		if err := installWrangler(ctx, version, dir); err != nil {
+		say(fmt.Sprintf("The project has no wrangler, so hearsay installs wrangler %s into %s, once.", pinnedWrangler, dir))
+		if err := installWrangler(ctx, pinnedWrangler, dir); err != nil {
 			return command.Line{}, fmt.Errorf("install wrangler: %w", err)
 		}
 	}
@@ -159,24 +152,6 @@ func mayRunWrangler(args []string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool {
 		return strings.Contains(arg, "wrangler") || strings.Contains(scripts[arg], "wrangler")
 	})
-}
-
-// pinnedWrangler returns the newest of pinnedWranglers that runs on the user's Node.js.
-func pinnedWrangler(ctx context.Context) (string, error) {
-	out, err := exec.CommandContext(ctx, "node", "--version").Output()
-	if err != nil {
-		return "", fmt.Errorf("wrangler needs Node.js; install version 20 or later: %w", err)
-	}
-	node := make([]int, 2)
-	if _, err := fmt.Sscanf(string(out), "v%d.%d", &node[0], &node[1]); err == nil {
-		for _, w := range pinnedWranglers {
-			if slices.Compare(node, w.node) >= 0 {
-				return w.version, nil
-			}
-		}
-	}
-	return "", fmt.Errorf("the project has no wrangler, and Node.js %s is too old for those that hearsay installs; "+
-		"install Node.js 20.3 or later", strings.TrimSpace(string(out)))
 }
 
 // installWrangler installs a version of wrangler into dir. It installs into a temporary directory

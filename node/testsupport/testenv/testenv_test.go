@@ -57,7 +57,7 @@ func TestCachedPassEndsWhenTheProgramChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	module := newModule(t, map[string]string{
-		"go.mod":                "module m\ngo 1.26\n",
+		"go.mod":                "module m\ngo 1.27\n",
 		"program/main.go":       "package main\nimport _ \"m/library\"\nfunc main() {}\n",
 		"library/library.go":    "package library\nimport _ \"embed\"\n//go:embed data/text\nvar Text string\n",
 		"library/data/text":     "text",

@@ -1,6 +1,6 @@
 module sdk
 
-go 1.26.8
+go 1.27.0
 
 require github.com/cloudflare/cloudflare-go/v6 v6.10.0
 

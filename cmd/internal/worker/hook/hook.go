@@ -33,7 +33,7 @@ var scripts embed.FS
 // versions. The tests in cmd/internal/e2e run the oldest and the newest version of each.
 const (
 	// Supported lists the supported versions, for help texts and errors.
-	Supported = "wrangler 3.57 to 4.173, Miniflare 3 to 5, and Vitest 1.3 to 5.1"
+	Supported = "wrangler 3.57 to 4.178, Miniflare 3 to 5, and Vitest 1.3 to 5.1"
 
 	oldestMiniflare, newestMiniflare = 3, 5 // major versions
 )

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/tidwall/btree"
+	"github.com/tidwall/btree/v2"
 
 	"hearsay/clock"
 	"hearsay/cmd/internal/worker"
@@ -137,7 +137,7 @@ type cachedRead struct {
 }
 
 func newState() state {
-	return state{keys: new(btree.Map[string, *version]), cached: make(map[cacheKey]cachedRead)}
+	return state{keys: btree.NewMap[string, *version](), cached: make(map[cacheKey]cachedRead)}
 }
 
 // A storage is the current state of a storage directory, together with the earlier states that the
@@ -170,7 +170,7 @@ func (s *lagStore) Newest(c *worker.Call, key string) (*store.Entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.storage(c.Storage)
-	newest, _ := st.keys.Get(indexKey(c.Namespace, key))
+	newest := st.keys.Get(indexKey(c.Namespace, key))
 	return st.entry(newest), nil
 }
 
@@ -195,7 +195,7 @@ func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
 	case a == worker.Reset:
 		st.state = newState()
 	case a == worker.Push:
-		st.saved = append(st.saved, state{keys: st.keys.Copy(), cached: maps.Clone(st.cached), minute: st.minute})
+		st.saved = append(st.saved, state{keys: st.keys.Clone(), cached: maps.Clone(st.cached), minute: st.minute})
 	case a == worker.Pop && last >= 0:
 		st.state = st.saved[last]
 		st.saved = st.saved[:last]
@@ -265,7 +265,7 @@ func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 	}
 	v := &version{entry: entry, writer: s.writerOf(c), minute: st.minute}
 	if v.writer != nil {
-		v.previous, _ = st.keys.Get(index)
+		v.previous = st.keys.Get(index)
 	}
 	st.keys.Set(index, v)
 	return v.entry.Version, nil
@@ -293,7 +293,7 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	st := s.storage(c.Storage)
 	r := s.readerOf(c)
 	index := indexKey(c.Namespace, key)
-	newest, _ := st.keys.Get(index)
+	newest := st.keys.Get(index)
 	if r == nil {
 		return worker.Read{Key: key, Shown: st.entry(newest), Newest: st.entry(newest)}
 	}
@@ -335,16 +335,18 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 	defer s.mu.Unlock()
 	st := s.storage(c.Storage)
 	r := s.readerOf(c)
-	st.keys.Ascend(indexKey(c.Namespace, start), func(index string, newest *version) bool {
+	for index, newest := range st.keys.Ascend(indexKey(c.Namespace, start)) {
 		if index >= indexKey(c.Namespace, end) {
-			return false
+			return
 		}
 		_, read := st.read(worker.List, r, newest, func(v *version, _ profile.Profile) bool {
 			return r != nil && v.minute == st.minute
 		})
 		read.Key = newest.entry.Key.Name
-		return visit(read)
-	})
+		if !visit(read) {
+			return
+		}
+	}
 }
 
 // read returns the version of a key that the reader r sees. It starts at newest and goes back past
