@@ -49,7 +49,7 @@ linters:
         - pattern: ^time\.Sleep$
           msg: wait for what is to happen (a channel, a deadline), or run in a testing/synctest bubble
         - pattern: ^synctest\.Test$
-          msg: use bubble.Test, which does not crash the race detector
+          msg: use bubble.Test, which lets HTTP servers finish
         - pattern: ^os\.Chdir$
           msg: use t.Chdir in a test; the test cache misses a change of directory in TestMain
         - pattern: ^testing\.Short$

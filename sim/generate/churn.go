@@ -17,7 +17,7 @@ import (
 // after another has begun or ended.
 func Churn(seed uint64) sim.Config {
 	c := churn{
-		run:     run{sim.Config{Seed: seed, Start: sim.StartAsMembers, Sessions: 2, Keys: 16, MaxValue: 100}},
+		Seed: seed, Start: sim.StartAsMembers, Sessions: 2, Keys: 16, MaxValue: 100,
 		moments: []time.Duration{3 * time.Second},
 	}
 	c.Nodes = sim.OneOf(c.draw(), 3, 3, 4, 4, 5, 5, 6)

@@ -102,9 +102,9 @@ func (f *File) errorAt(offset int64, cause error) error {
 type textEnd struct{ line, column int }
 
 func (p *textEnd) Write(text []byte) (int, error) {
-	if last := bytes.LastIndexByte(text, '\n'); last >= 0 {
+	if _, last, found := bytes.CutLast(text, []byte("\n")); found {
 		p.line += bytes.Count(text, []byte("\n"))
-		p.column = len(text) - last - 1
+		p.column = len(last)
 	} else {
 		p.column += len(text)
 	}

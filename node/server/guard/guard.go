@@ -177,10 +177,9 @@ var privateDomains = []string{"localhost", "local", "internal", "svc", "default"
 // isPublicName reports whether an attacker could own name. That excludes names without a dot, such
 // as IPv6 addresses and workerd's "fake-host", and IPv4 addresses, which end in a number.
 func isPublicName(name string) bool {
-	dot := strings.LastIndexByte(name, '.')
-	domain := name[dot+1:]
+	_, domain, hasDot := strings.CutLast(name, ".")
 	isNumber := domain != "" && strings.Trim(domain, "0123456789") == ""
-	return dot >= 0 && !isNumber && !slices.Contains(privateDomains, domain)
+	return hasDot && !isNumber && !slices.Contains(privateDomains, domain)
 }
 
 // maxName is the length of the longest name in the DNS.
