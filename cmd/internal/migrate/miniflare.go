@@ -125,10 +125,10 @@ func openMiniflare(dir, id string, log io.Writer) (sources []Source, err error) 
 	return sources, nil
 }
 
-// quotedText matches a string in JSON or TOML, or a literal string in TOML.
+// quotedText matches a string in JSON, TOML or TypeScript, in double or single quotes.
 var quotedText = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`)
 
-// configuredTexts returns all texts in the configurations of wrangler that are in the current
+// configuredTexts returns all texts in the configurations of Workers that are in the current
 // directory, or in one above dir. The hash shows which of them are ids, so the syntax around them
 // does not matter, and neither does a file that cannot be read.
 func configuredTexts(dir string) (texts []string) {
@@ -137,7 +137,7 @@ func configuredTexts(dir string) (texts []string) {
 		dirs = append(dirs, dir)
 	}
 	for _, dir := range dirs {
-		for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml"} {
+		for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml", "cloudflare.config.ts"} {
 			config, _ := bounded.ReadRegularText(filepath.Join(dir, name), bounded.MaxConfig)
 			for _, quoted := range quotedText.FindAll(config, -1) {
 				text, err := jsontext.AppendUnquote(nil, quoted)

@@ -46,9 +46,11 @@ func TestIDsComeFromTheConfiguration(t *testing.T) {
 	check(t, os.CopyFS(project, fstest.MapFS{
 		"wrangler.toml":  {Data: []byte("# it's here\n[[kv_namespaces]]\nid = 'app:cache'\n")},
 		"wrangler.jsonc": {Data: []byte(`{"kv_namespaces": [{"id": "\u003cID>"}]} // a comment`)},
+
+		"cloudflare.config.ts": {Data: []byte(`KV: bindings.kv({ id: "vite:kv" }),`)},
 	}))
 	check(t, os.MkdirAll(dir+"/"+indexDir, 0o700))
-	ids := map[string]string{"plain": "plain", "app_cache": "app_cache", "app:cache": "app_cache", "<ID>": "_ID_", "a/b": "a_b", "old?": "old_"}
+	ids := map[string]string{"plain": "plain", "app_cache": "app_cache", "app:cache": "app_cache", "<ID>": "_ID_", "a/b": "a_b", "old?": "old_", "vite:kv": "vite_kv"}
 	for id, values := range ids {
 		blob := hashOf(id)
 		check(t, os.MkdirAll(dir+"/"+values+"/blobs", 0o700))
