@@ -225,13 +225,14 @@ test("a run on the cluster that waits for another says so, and can be stopped", 
   const { cluster, page } = await openTab(t, "?scenario=this-cluster");
   await press(page, "Run on this cluster…");
   await button(page, /^Start/).waitFor();
-  await fetch(`${cluster.page}/experiments/run/simulate/other`, { method: "POST", body: endless, signal: t.signal });
+  const other = await fetch(`${cluster.page}/experiments/run/simulate/other`, { method: "POST", body: endless, signal: t.signal });
   await press(page, /^Start/);
   const panel = page.getByRole("region", { name: "Experiment" });
   await sees(panel, "It waits for another experiment to end.");
   await look(page, "experiment-waits");
   await press(panel, "Stop");
   await sees(panel, "It was stopped.");
+  await other.body.cancel(); // if it were garbage before, Node.js would close its connection, and so end that run
 });
 
 test("the page says so if its server has stopped, which leaves no command behind", async (t) => {

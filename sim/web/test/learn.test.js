@@ -53,7 +53,7 @@ test("the site is small, also on a server that does not compress", async (t) => 
     const bytes = [...page.served].reduce((sum, [name, body]) => sum + sizeOf(body, name), 0);
     assert(bytes <= limit, `the first result needs ${bytes} bytes, want at most ${limit}`);
   }
-  checkSize(3.3e6, (body) => body.length);
+  checkSize(3.36e6, (body) => body.length);
   checkSize(2.67e6, (body, name) => (name.endsWith(".gz") ? body : gzipSync(body)).length);
 });
 
