@@ -16,6 +16,7 @@ import (
 	"hearsay/node/kv"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/testsupport/race"
 	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
@@ -120,7 +121,9 @@ func (r largeRequest) measure(t *testing.T, s *server.Server) (used, allowed int
 	client := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {
 		now := memStats()
 		used = max(used, int64(now.HeapAlloc-before.HeapAlloc))
-		if r.refusal != 0 {
+		// Under the race detector, a sync.Pool drops a quarter of what it is given, so encoding/json
+		// allocates decoders that a release reuses.
+		if r.refusal != 0 && !race.Enabled() {
 			used = int64(now.TotalAlloc - before.TotalAlloc)
 		}
 		allowed = s.Allowance()
