@@ -87,7 +87,8 @@ const stops = {
   },
   async "the end of the console"() {
     await exec("docker", ["compose", "stop", "console"]);
-    await exec("docker", ["compose", "up", "--detach", "--wait", "--no-deps", "console"]);
+    await exec("docker", ["compose", "up", "--detach", "--no-deps", "console"]);
+    await hearsay("cluster", "ready", "--wait", "1m"); // Compose 1 has no --wait
   },
 };
 
