@@ -121,8 +121,8 @@ func (r largeRequest) measure(t *testing.T, s *server.Server) (used, allowed int
 	client := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {
 		now := memStats()
 		used = max(used, int64(now.HeapAlloc-before.HeapAlloc))
-		// Under the race detector, a sync.Pool drops a quarter of what it is given, so encoding/json
-		// allocates decoders that a release reuses.
+		// Under the race detector, a sync.Pool drops a quarter of what it is given, so
+		// encoding/json allocates decoders that a release reuses.
 		if r.refusal != 0 && !race.Enabled() {
 			used = int64(now.TotalAlloc - before.TotalAlloc)
 		}
