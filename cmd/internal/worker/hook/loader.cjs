@@ -11,10 +11,10 @@ function afterRequire(pattern, visit) {
   };
 }
 
-// afterImport does the same for ES modules, each of which imports itself in an added last line.
+// afterImport does the same for ES modules, each of which imports itself in an added last line. It needs Node.js 22.15.
 // Some versions fail if its hook is combined with an asynchronous loader, so it gives way to those.
 function afterImport(pattern, visit) {
-  if (/--(experimental-)?loader/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)) return;
+  if (!Module.registerHooks || /--(experimental-)?loader/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)) return;
   globalThis[Symbol.for("hearsay.imported")] = visit;
   const hooks = Module.registerHooks({
     load(url, context, next) {
