@@ -75,7 +75,7 @@ func (v versions) install(t testing.TB) (modules string) {
 	cmd.Dir = part
 	switch out, err := cmd.CombinedOutput(); {
 	case errors.Is(err, exec.ErrNotFound):
-		t.Fatal("npm is missing: install Node.js 26 or later with npm, or run make test-long, which does")
+		t.Fatal("npm is missing: install Node.js 26 or later with npm")
 	case err != nil:
 		t.Fatalf("npm ci in %s: %v; is the registry reachable?\n%s", part, err, out)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
+	"encoding/json/jsontext"
 	"fmt"
 	"io"
 	"io/fs"
@@ -11,8 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-
-	"encoding/json/jsontext"
 
 	"hearsay/node"
 	"hearsay/node/io/bounded"

@@ -1,14 +1,13 @@
 package migrate
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"encoding/json/jsontext"
 
 	"hearsay/node/kv"
 )
