@@ -26,11 +26,7 @@ function describe() {
 async function slideAfter(page, key) {
   if (key) await page.keyboard.press(key);
   await page.evaluate(() => new Promise(requestAnimationFrame));
-  await page.waitForFunction(() => {
-    const isLoading = document.querySelector("[aria-busy=true], .loading");
-    const isComparing = [...document.querySelectorAll(".panel .cost")].some((e) => e.textContent.includes("…"));
-    return document.querySelector("h1") && !isLoading && !isComparing;
-  });
+  await page.waitForFunction(() => document.querySelector("h1") && !document.querySelector("[aria-busy=true], .loading"));
   await settled(page.locator("main"));
   return page.evaluate(describe);
 }
@@ -64,8 +60,6 @@ test("Page Down leads through the whole course, and Page Up shows the same slide
     }
     const got = await slideAfter(page, "PageUp");
     assert.equal(await button(page, "Pause").count(), 0, `Page Up has started a run in ${want.page}`);
-    // The comparison of a slider's settings has to record those that it has not seen.
-    for (const start = Date.now(); got.text !== want.text && Date.now() - start < 20_000; ) Object.assign(got, await slideAfter(page));
     assert.deepEqual(got, want, `slide ${i + 1} differs`);
   }
   if (presented === lessons) assert.equal((await slideAfter(page, "PageUp")).page, "lessons");
@@ -126,3 +120,40 @@ test("Page Up returns to the presenter's own run in the sandbox", async (t) => {
   await slideAfter(page, "PageUp");
   assert.equal(await digest(page), own);
 });
+
+/** Opens the last setting of a lesson by a link, and goes to the slide with its cost. The simulator then answers no call by itself. */
+async function costWithHeldRuns(t, id) {
+  const { settings } = lessons.find((l) => l.id === id);
+  const page = await visit(t, `?present#${id}?setting=${settings.at(-1).id}&slide=1`, projector);
+  const slides = await present(page, (slide) => slide.text.includes("THE COST"));
+  await slideAfter(page, "PageUp");
+  await page.evaluate(() => {
+    const send = Worker.prototype.postMessage;
+    window.calls = [];
+    Worker.prototype.postMessage = function (job, [port]) {
+      const run = () => send.call(this, job, [port]);
+      window.calls.push({ setting: job.call.request.setting, run, fail: (error) => port.postMessage({ error }) });
+    };
+  });
+  await page.keyboard.press("PageDown");
+  await page.waitForFunction(() => window.calls.length > 0);
+  return { page, settings, slides };
+}
+
+test("a comparison says that it is incomplete, and its runs do not hold up the next slides", async (t) => {
+  const { page, settings, slides } = await costWithHeldRuns(t, "two-clocks");
+  await sees(page, "Running the other settings");
+  for (let clicks = 1; clicks < slides.length; clicks++) await slideAfter(page, "PageUp");
+  await page.evaluate(() => window.calls[0].run());
+  await page.keyboard.press("PageUp");
+  await page.waitForFunction(() => window.calls.length > 1);
+  assert.equal(await page.evaluate(() => window.calls[1].setting), settings.at(-2).id);
+});
+
+for (const [kind, id] of Object.entries({ "a slider's settings": "two-clocks", "a fix": "the-reload" })) {
+  test(`the cost of ${kind} shows the error of a run that it needs`, async (t) => {
+    const { page } = await costWithHeldRuns(t, id);
+    await page.evaluate(() => window.calls.forEach((call) => call.fail("The simulator has crashed.")));
+    await sees(page.locator(".panel"), "The simulator has crashed.");
+  });
+}

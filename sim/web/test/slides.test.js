@@ -24,7 +24,7 @@ function describe() {
   };
 }
 
-const ready = (page) => page.locator("[aria-busy=true]").waitFor({ state: "detached" });
+const ready = (page) => page.locator("[aria-busy=true]").first().waitFor({ state: "detached" });
 
 /** Returns all slides of a lesson. A step of a run has the pixels of its picture. */
 async function present(t, id) {
@@ -35,7 +35,7 @@ async function present(t, id) {
   for (let address; page.url().includes(`#${id}`) && page.url() !== address; await ready(page)) {
     assert(slides.length < 100, `${id} does not end`);
     await idle(page);
-    await page.locator(".panel .cost", { hasText: "…" }).waitFor({ state: "detached" });
+    await ready(page);
     await settled(page.locator("main"));
     const slide = await page.evaluate(describe);
     slide.name = `${id}-${String(slides.length).padStart(2, "0")}`;

@@ -110,7 +110,7 @@ function Outcome({ run }: { run: Recorded }) {
 
 function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
   const { value: runs, error } = useLoad(
-    () => Promise.all(lesson.settings.map((s) => record(lesson, { ...request, setting: s.id }))),
+    (signal) => Promise.all(lesson.settings.map((s) => record(lesson, { ...request, setting: s.id }, signal))),
     [request.actions],
   );
   if (error) return <Problem text={error} />;

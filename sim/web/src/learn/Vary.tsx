@@ -1,6 +1,7 @@
 // The middle part of a lesson that has a slider: the learner tries the settings and compares their costs.
 
 import { useId, useMemo } from "preact/hooks";
+import { Problem } from "../controls";
 import type { Lesson, Cost, Recording, Table } from "../engine";
 import { useLoad } from "../hooks";
 import { amount } from "./parts";
@@ -93,14 +94,25 @@ export function Comparison({
 
 /** Compares all settings, and runs those that a link has skipped. */
 export function FullComparison({ run: { lesson, request }, tried }: { run: Run; tried: Map<string, Cost[]> }) {
-  const { value: complete } = useLoad(async () => {
+  async function runOthers(signal: AbortSignal) {
     const all = new Map(tried);
     for (const { id } of lesson.settings) {
-      if (!all.has(id)) all.set(id, costsOf(lesson, await record(lesson, { ...request, setting: id })));
+      if (!all.has(id)) all.set(id, costsOf(lesson, await record(lesson, { ...request, setting: id }, signal)));
     }
     return all;
-  }, [request]);
-  return <Comparison lesson={lesson} tried={complete ?? tried} current={request.setting!} />;
+  }
+  const { value: known = tried, error } = useLoad(runOthers, [request]);
+  return (
+    <>
+      <Comparison lesson={lesson} tried={known} current={request.setting!} />
+      {!error && lesson.settings.some((s) => !known.has(s.id)) && (
+        <p class="note" aria-busy>
+          Running the other settings …
+        </p>
+      )}
+      <Problem text={error} />
+    </>
+  );
 }
 
 /** Lists the costs of one setting. */
