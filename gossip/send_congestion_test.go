@@ -375,6 +375,36 @@ func TestPullIsRepeatedAtOnceIfStubsCannotBeFilled(t *testing.T) {
 	n.checkCovered(b, a.origin, 6)
 }
 
+// The entry that b1 lacks came with a row of another origin, which b1 has not applied. Its new pull
+// reaches the sender before the echo that confirms the useless batch.
+func TestBatchWithUnfilledStubIsSentAgainAtOnce(t *testing.T) {
+	const oneWay = 50 * time.Millisecond
+	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1")
+	first, second, b := n.sites[0], n.sites[1], n.sites[2]
+	n.lose = isolate("b1")
+	n.write(first, "k", 10)
+	n.settle()
+	n.write(second, "k", 10)
+	last := n.write(second, "enough to load the window", 4000)
+	n.settle()
+
+	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
+		if _, isEcho := m.(*gossip.Echo); isEcho {
+			return oneWay + timeStep
+		}
+		return wanDelay(oneWay)(from, to, m)
+	}
+	sentStub := false
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
+		batch, isBatch := m.(*gossip.LogBatch)
+		sentStub = sentStub || (isBatch && len(batch.Stubs) > 0)
+		return partition("a1", "b1")(from, to, m) || (isBatch && (batch.Origin == first.origin || !sentStub))
+	}
+	n.until("a batch has a stub", func() bool { return sentStub })
+	n.run(4 * oneWay)
+	n.checkCovered(b, second.origin, last.Seq)
+}
+
 // The writer does not give up on a relay from which it is receiving data, even if nothing arrives
 // in the other direction.
 func TestRowsStuckOnTheWayToTheRelayGoToItsNeighbor(t *testing.T) {
