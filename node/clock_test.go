@@ -79,6 +79,39 @@ func TestRefusedNodeAcceptsNoWrites(t *testing.T) {
 	}
 }
 
+// A restarted node waits for its clock only once. A small step back right after that wait is as
+// harmless as at any other time.
+func TestWaitAfterRestartDoesNotResume(t *testing.T) {
+	disk := bootstrapped(t, "a")
+	now := at(10)
+	n := open(t, "a", disk)
+	n.Prepare(now, nil)
+	write(t, n, now, put("k", "old"))
+
+	n = open(t, "a", disk)
+	if err := n.Ready(now); !errors.Is(err, node.ErrNotReady) {
+		t.Fatalf("Ready right after a restart = %v, want ErrNotReady", err)
+	}
+	const tick = 10 * time.Millisecond
+	for n.Ready(now) != nil {
+		if now.Mono > at(12).Mono {
+			t.Fatalf("Ready 2 s after a restart = %v, want nil", n.Ready(now))
+		}
+		now.Mono += tick
+		now.Wall += int64(tick)
+		step(t, n, now)
+	}
+	before := write(t, n, now, put("k", "before")).ReadView.LastTimestamp
+
+	now.Wall -= int64(100 * time.Millisecond)
+	if err := n.Ready(now); err != nil {
+		t.Fatalf("Ready after the clock was set back by 100 ms = %v, want nil", err)
+	}
+	if after := write(t, n, now, put("k", "after")).ReadView.LastTimestamp; after.Compare(before) <= 0 {
+		t.Errorf("a write after the step has the timestamp %v, want one above %v", after, before)
+	}
+}
+
 // The cluster may have removed a node while it was down, so the node waits to hear from a member
 // before it serves reads.
 func TestReadsAwaitStatusAfterStart(t *testing.T) {

@@ -21,11 +21,9 @@ func large(name string) node.Write {
 // TestOfferedWriteIsRefused sets the clock back while the region fetches a large value. The node
 // refuses the write: a later timestamp would win over newer writes.
 func TestOfferedWriteIsRefused(t *testing.T) {
-	st := bootstrapped(t, "a")
-	before := open(t, "a", st)
-	before.Prepare(at(100), nil) // closes timestamps that a later incarnation must not use
-	commit(t, before)
-	n := open(t, "a", st)
+	n := open(t, "a", bootstrapped(t, "a"))
+	installEpoch(n, at(100), nil, "a", "b") // a cluster of one would believe its clock
+	commit(t, n)
 	n.Apply(at(200), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	w := large("k")
 	const ticket = node.Ticket(1)
