@@ -194,8 +194,10 @@ type printedRun struct {
 
 func (r printedRun) String() string { return r.text }
 
-func (d *runDisplay) Shrinking(seed uint64, p explore.Progress) {
-	d.tick("shrinking seed %d, after %d runs: %s", seed, p.Shrunk, p.Size)
+func (d *runDisplay) Shrinking(p explore.Progress) { d.tick("%s", shrinkingProgress(p)) }
+
+func shrinkingProgress(p explore.Progress) string {
+	return fmt.Sprintf("shrinking seed %d, after %d runs: %s", p.Seed, p.Shrunk, p.Size)
 }
 
 func (d *runDisplay) Answer(a experiment.Answer) error {

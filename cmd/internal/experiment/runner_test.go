@@ -18,10 +18,10 @@ type interrupter struct {
 	answer    Answer
 }
 
-func (*interrupter) Begin(string, string, uint64)       {}
-func (*interrupter) End()                               {}
-func (*interrupter) Shrinking(uint64, explore.Progress) {}
-func (*interrupter) Notef(string, ...any)               {}
+func (*interrupter) Begin(string, string, uint64) {}
+func (*interrupter) End()                         {}
+func (*interrupter) Shrinking(explore.Progress)   {}
+func (*interrupter) Notef(string, ...any)         {}
 
 func (i *interrupter) Running(*scenario.Case, time.Duration) {
 	if i.runsLeft == 0 {
