@@ -68,6 +68,38 @@ func TestSingleNodeThatRanAheadSaysWhatToDo(t *testing.T) {
 	}
 }
 
+// The server's readiness follows the reason for a wait. The last seconds of a wait for a clock that
+// was set back must therefore not look like the short wait after any restart, nor the reverse.
+func TestReasonLastsAsLongAsTheWaitAfterARestart(t *testing.T) {
+	for _, setBack := range []time.Duration{0, 3 * time.Second, 20 * time.Second} {
+		disk := bootstrapped(t, "a")
+		now := at(100)
+		n := open(t, "a", disk)
+		n.Prepare(now, nil)
+		write(t, n, now, put("k", "v"))
+		now.Wall -= int64(setBack)
+		step(t, n, now)
+
+		n = open(t, "a", disk)
+		const tick = 50 * time.Millisecond
+		var waited time.Duration
+		for step(t, n, now); n.Ready(now) != nil; step(t, n, now) {
+			err := n.Ready(now)
+			if got := errors.Is(err, node.ErrClockSetBack) || errors.Is(err, node.ErrAllAhead); got != (setBack > 0) {
+				t.Fatalf("set back by %v: Ready after %v = %v, which blames the step: %t", setBack, waited, err, got)
+			}
+			if waited += tick; waited > setBack+2*time.Second {
+				t.Fatalf("set back by %v: Ready after %v = %v, want nil", setBack, waited, err)
+			}
+			now.Mono += tick
+			now.Wall += int64(tick)
+		}
+		if waited <= setBack {
+			t.Errorf("set back by %v: the node waited for %v, want longer", setBack, waited)
+		}
+	}
+}
+
 // A clockedNode is member a of a cluster of two, with a clock that tests set. Its timestamps are at
 // second 3600.
 type clockedNode struct {
