@@ -13,7 +13,7 @@ import (
 func Do(jobs int, n uint64, f func(i uint64) bool) {
 	var next atomic.Uint64
 	var wg sync.WaitGroup
-	for range max(jobs, 1) {
+	for range min(uint64(max(jobs, 1)), n) {
 		wg.Go(func() {
 			for {
 				i := next.Add(1) - 1
