@@ -536,12 +536,15 @@ store: {status_interval: 1s}
 faults: %s`, settle, strings.Join(clockRegions[:len(steps)], ", "), faults)
 }
 
+const aRestart = "\n  - {at: 6s, for: 10ms, do: proc.crash, on: all}"
+
 func TestRunWaitsForClocksThatWereAllAhead(t *testing.T) {
 	for name, text := range map[string]string{
 		"by the same amount":              clocksAhead("30s", "", "3m", "3m", "3m"),
 		"the last waits a little longer":  clocksAhead("30s", "", "3m", "3m50s"),
 		"the last is removed":             clocksAhead("30s", "", "3m", "2h"),
 		"a lone member admits the other":  clocksAhead("30s", "\n  - {at: 0s, for: 6s, do: member.leave, on: eu-west}", "3m", "3m"),
+		"a lone member has restarted":     clocksAhead("30s", aRestart, "3m"),
 		"beside a node that has no error": clocksAhead("30s", "\n  - {at: 2s, for: 4s, do: proc.wipe, on: us-east}", "3m", "3m", "3m"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -555,8 +558,12 @@ func TestRunWaitsForClocksThatWereAllAhead(t *testing.T) {
 
 func TestRunNamesTheWaitThatIsTooLong(t *testing.T) {
 	const aDayMore = "\n  - {at: 1s, for: 2s, do: clock.step, by: 24h, on: all}"
-	for more, advice := range map[string]string{"": "set time.settle to 1h1m", aDayMore: "a run can wait for at most 24h"} {
-		r := wantVerdicts(t, clocksAhead("30s", more, "61m", "61m"), map[string][]string{
+	for text, advice := range map[string]string{
+		clocksAhead("30s", "", "61m", "61m"):       "set time.settle to 1h1m",
+		clocksAhead("30s", aDayMore, "61m", "61m"): "a run can wait for at most 24h",
+		clocksAhead("30s", aRestart, "2h"):         "set time.settle to 2h",
+	} {
+		r := wantVerdicts(t, text, map[string][]string{
 			"always: contract":    {"not checked", advice},
 			"always: convergence": {"not checked", advice},
 		})
