@@ -30,7 +30,7 @@ func TestAdmissionNeedsTheClock(t *testing.T) {
 		{"the request took a second", startWall - int64(time.Second), true},
 		{"the member's clock is ahead", startWall - int64(time.Minute), false},
 		{"the newcomer's clock is ahead", startWall + int64(time.Minute), false},
-		{"the request has no clock", 0, false},
+		{"the newcomer's clock shows 1970", 0, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, gossip.DefaultConfig(), "a1")
@@ -59,7 +59,7 @@ func TestNodesThatJoinTogetherShareAnEpoch(t *testing.T) {
 	}
 }
 
-// A node of release 0.1.0 sends no clock in its request. In a large cluster it also sends no
+// A request that was delayed shows a clock that is behind. In a large cluster the newcomer sends no
 // statuses to most members, unless they ask.
 func TestMemberAsksANewcomerForItsClock(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1")
@@ -74,6 +74,6 @@ func TestMemberAsksANewcomerForItsClock(t *testing.T) {
 		}
 		return isMembership(m) || (from == "a2" && !asked)
 	}
-	n.deliver("a2", "a1", joinRequest("a2", 0))
+	n.deliver("a2", "a1", joinRequest("a2", startWall-int64(time.Minute)))
 	n.until("the newcomer is admitted", func() bool { return len(n.sites[0].Membership().Epoch().Members) == 2 })
 }

@@ -57,10 +57,11 @@ func TestReleases(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The first was recorded some time before the release, and the second by its final commit.
-	for _, name := range []string{"0.1.0.zip", "0.1.0+0fef3807.zip"} {
+	// A name with a commit was recorded by the final commit of its release, and one without it some
+	// time before.
+	for _, name := range []string{"0.1.0.zip", "0.1.0+0fef3807.zip", "0.2.0.zip", "0.2.0+a96093f6.zip"} {
 		if !slices.Contains(archives, filepath.Join("testdata", "releases", name)) {
-			t.Errorf("%s is missing, but the data of 0.1.0 must open in every later release", name)
+			t.Errorf("%s is missing, but the data of a release must open in every later one", name)
 		}
 	}
 	for _, path := range archives {

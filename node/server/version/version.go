@@ -9,7 +9,7 @@ package version
 import "runtime/debug"
 
 var (
-	number = "0.2.0" // 'make release' reads this line
+	number = "0.3.0-dev" // 'make release' reads this line
 	commit string
 )
 
