@@ -93,6 +93,8 @@ func (d *Decoder) decode(f Field, v reflect.Value) {
 		d.decodeStruct(f, v)
 	case reflect.Slice:
 		d.decodeSlice(f, v)
+	case reflect.Array:
+		d.decodeArray(f, v)
 	case reflect.Map:
 		d.decodeMap(f, v)
 	case reflect.String:
@@ -100,7 +102,8 @@ func (d *Decoder) decode(f Field, v reflect.Value) {
 	default:
 		n, _ := strconv.ParseFloat(f.Text(), 64)
 		isCut := (v.CanInt() || v.CanUint()) && n != math.Trunc(n) // the library would drop the fraction
-		if err := yaml.NodeToValue(f.Value, v.Addr().Interface()); err != nil || isCut || f.Value.Type() == ast.NullType {
+		isMisread := isCut || f.Value.Type() == ast.NullType || f.Value.Type() == ast.TagType
+		if isMisread || yaml.NodeToValue(f.Value, v.Addr().Interface()) != nil {
 			d.reject(f, "is %q, want %s", f.Text(), describeType(v))
 		}
 	}
@@ -114,8 +117,6 @@ func describeType(v reflect.Value) string {
 		return "a whole number"
 	case v.Kind() == reflect.Bool:
 		return "true or false"
-	case v.Kind() == reflect.Array:
-		return "a list of numbers"
 	}
 	return "a number"
 }
@@ -144,6 +145,18 @@ func (d *Decoder) decodeSlice(f Field, v reflect.Value) {
 		for i, item := range items {
 			d.decode(item, v.Index(i))
 		}
+	}
+}
+
+func (d *Decoder) decodeArray(f Field, v reflect.Value) {
+	items := f.Children()
+	if f.Value.Type() != ast.SequenceType || len(items) > v.Len() {
+		d.reject(f, "must be a list of at most %d items", v.Len())
+		return
+	}
+	v.SetZero()
+	for i, item := range items {
+		d.decode(item, v.Index(i))
 	}
 }
 

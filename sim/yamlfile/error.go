@@ -36,14 +36,17 @@ func ErrorAt(n ast.Node, format string, args ...any) *Error {
 	return e
 }
 
+func errorAtToken(t *token.Token, text string) *Error {
+	return &Error{Line: t.Position.Line, Column: t.Position.Column, Text: text}
+}
+
 // malformed converts an error of the YAML library to an Error.
 func malformed(err error) *Error {
 	e, ok := errors.AsType[yaml.Error](err)
 	if !ok || e.GetToken() == nil {
 		return &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
-	at := e.GetToken().Position
-	return &Error{Line: at.Line, Column: at.Column, Text: e.GetMessage()}
+	return errorAtToken(e.GetToken(), e.GetMessage())
 }
 
 // unquotedVariable matches a ${name} that begins a value and has no quotes.
@@ -96,7 +99,7 @@ func blameUnclosed(tokens token.Tokens, line int) *Error {
 		if t.Position.Line > line {
 			return nil
 		}
-		return &Error{Line: t.Position.Line, Column: t.Position.Column, Text: "this " + what + " is not closed"}
+		return errorAtToken(t, "this "+what+" is not closed")
 	}
 	var open []*token.Token
 	for _, t := range tokens {

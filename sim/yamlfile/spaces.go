@@ -56,7 +56,7 @@ func checkFieldNames(tokens token.Tokens) *Error {
 	for _, t := range tokens {
 		isName := t.Type == token.StringType && t.NextType() == token.MappingValueType
 		if found := oddSpace.FindStringIndex(t.Value); isName && found != nil && found[0] == 0 {
-			return &Error{Line: t.Position.Line, Column: t.Position.Column, Text: nameOddSpace(t.Value)}
+			return errorAtToken(t, nameOddSpace(t.Value))
 		}
 	}
 	return nil
