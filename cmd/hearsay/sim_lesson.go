@@ -206,13 +206,18 @@ func playLesson(cmd *cobra.Command, l *lesson.Lesson, request play.Request, plan
 		}
 		p.Digest = r.Digest
 		if err := experiment.WritePlan(planFile, p); err != nil {
-			return fmt.Errorf("--plan-file: %w", err)
+			return errors.Join(lessonError(r.Violation), fmt.Errorf("--plan-file: %w", err))
 		}
 	}
-	if err := printResult(cmd, playedLesson{r}); err != nil || r.Violation == "" {
-		return err
+	return errors.Join(lessonError(r.Violation), printResult(cmd, playedLesson{r}))
+}
+
+// lessonError returns the verdict of a run with this violation, which is empty if it has passed.
+func lessonError(violation string) error {
+	if violation == "" {
+		return nil
 	}
-	return experiment.Errorf(scenario.FailureCode(scenario.Contract), "%s", r.Violation)
+	return experiment.Errorf(scenario.FailureCode(scenario.Contract), "%s", violation)
 }
 
 type course []*lesson.Lesson

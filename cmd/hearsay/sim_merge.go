@@ -67,6 +67,9 @@ from another build of hearsay than this one.
 		if !job.Explore {
 			return mergeRuns(flags, shards)
 		}
+		if flags.namesReport() {
+			return usageError("the shards of 'hearsay sim explore' have no report; omit --report")
+		}
 		found, err := shards.Findings()
 		if err != nil {
 			return err

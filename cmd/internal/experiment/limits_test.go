@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,15 +42,16 @@ func TestPreviousResultLimits(t *testing.T) {
 		{excess: 0, kept: false},
 		{excess: 1, kept: true},
 	} {
-		dir := t.TempDir()
+		path := filepath.Join(t.TempDir(), "r.html")
+		if err := PrepareReport(path); err != nil {
+			t.Fatal(err)
+		}
+		dir := dataDir(path)
 		text := `{"plots":[{"name":"a"}]}`
 		writeFile(t, dir, ResultFile, text)
 		plot := writeFile(t, dir, plotPrefix+"a.svg", "")
-		if err := removePlots(dir, int64(len(text)-tt.excess)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := os.Stat(plot); (err == nil) != tt.kept {
-			t.Errorf("with a result %d bytes above the limit, Stat of the plot = %v, want it kept: %t", tt.excess, err, tt.kept)
+		if files := previousFiles(path, int64(len(text)-tt.excess)); slices.Contains(files, plot) == tt.kept {
+			t.Errorf("with a result %d bytes above the limit, the files are %q, want the plot kept: %t", tt.excess, files, tt.kept)
 		}
 	}
 }
