@@ -161,3 +161,27 @@ func TestBackupToAFullDisk(t *testing.T) {
 		t.Errorf("exit code %d, %q, want %d and the disk's error", code, stderr.String(), exitFailed)
 	}
 }
+
+func TestUndoFailsIfWritesMayHaveEscaped(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "all.backup")
+	if err := os.WriteFile(file, harness.ForeignBackup(t), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case !strings.HasSuffix(r.URL.Path, "/restore"):
+			fmt.Fprint(w, `{"freshness": {"members": [{"name": "far"}]}}`)
+		case r.URL.Query().Get("as") != "":
+			fmt.Fprint(w, `{"written": 7, "namespaces": 1}`)
+		default:
+			fmt.Fprint(w, `{"written": 7}`)
+		}
+	}))
+	defer port.Close()
+	undo := []string{"cluster", "restore", file, "--namespace=config", "--yes", "--wait=1ms", "--admin", port.URL}
+	if r := hearsay(t, undo...); !r.exited(exitFailed, "the latest writes of far") || !strings.Contains(r.stdout, "7 keys written") {
+		t.Errorf("the undo gives %+v, want exit code %d with the counts and the member", r, exitFailed)
+	}
+	checkContains(t, must(t, append(undo, "--dry-run")...), "may escape the undo")
+	must(t, append(undo, "--as=copy")...)
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -30,8 +31,9 @@ first, and the others with --revive.
 
 An undo, with --namespace, makes the keys of that namespace exactly what they are in the backup,
 and touches nothing else. It reverts later writes, and deletes the keys that were created since.
-It shows what will change and asks first, and it works while members are down. A deleted namespace
-returns under a new id, which the command prints.`,
+It shows what will change and asks first. It works while members are down, but then exits with 1,
+because their latest writes may escape it. A deleted namespace returns under a new id, which the
+command prints.`,
 		Example: `  hearsay cluster restore all.backup
   hearsay cluster restore all.backup --namespace config --prefix flags/
   hearsay cluster restore all.backup --namespace config --as config-yesterday`,
@@ -116,7 +118,17 @@ func runRestore(cmd *cobra.Command, ports *address, file string, opt client.Rest
 	} else if err != nil {
 		return fmt.Errorf("the restore is not confirmed, so repeat it: %w", err)
 	}
-	return errors.Join(printResult(cmd, r), err)
+	return errors.Join(printResult(cmd, r), cmp.Or(err, r.incomplete()))
+}
+
+// incomplete returns an error if writes may have escaped an undo. A namespace that the undo has
+// created has no such writes.
+func (r restoreReport) incomplete() error {
+	if len(r.Unheard) == 0 || r.Namespaces > 0 {
+		return nil
+	}
+	return fmt.Errorf("the undo may be incomplete without the latest writes of %s; repeat it once all members are up",
+		strings.Join(r.Unheard, ", "))
 }
 
 type restoreReport struct {
@@ -198,9 +210,9 @@ func (r restoreReport) String() string {
 		lines = append(lines, fmt.Sprintf("the backup contains no deletions from before %s, "+
 			"so keys that its cluster deleted earlier may remain here", r.DeletionsSince.Format(time.RFC3339)))
 	}
-	if len(r.Unheard) > 0 {
-		lines = append(lines, fmt.Sprintf("warning: the latest writes of %s have not arrived, so they may escape the undo; "+
-			"repeat it once all members are up", strings.Join(r.Unheard, ", ")))
+	if r.DryRun && len(r.Unheard) > 0 {
+		lines = append(lines, fmt.Sprintf("warning: the latest writes of %s have not arrived, so they may escape the undo",
+			strings.Join(r.Unheard, ", ")))
 	}
 	return strings.Join(lines, "\n")
 }
