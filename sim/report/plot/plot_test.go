@@ -323,3 +323,7 @@ func TestManyNamesAreSortedByValue(t *testing.T) {
 		t.Errorf("the texts are %v, want c29 on the left, c0 on the right, and no other name", texts)
 	}
 }
+
+func TestPlotIsXMLWhateverItsLabels(t *testing.T) {
+	drawn(t, summary(rising, nil, "name=bell\a", "name=escape\x1b", "name=\uffff"))
+}
