@@ -54,7 +54,7 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 	const longest = maxHeader + 4000 // net/http allows another 4 KiB
 	const start = "POST / HTTP/1.1\r\nHost: h\r\n"
 	var lines, trailers strings.Builder
-	for i := range maxHeaderLines - 3 { // the others are the two of start, and the empty line at the end
+	for i := range maxHeaderLines - 1 { // the other one is in start
 		fmt.Fprintf(&lines, "%03d: %s\r\n", i, strings.Repeat("a", longest/maxHeaderLines-len("000: \r\n")))
 	}
 	for i := 0; trailers.Len() < longest; i++ {

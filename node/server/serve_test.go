@@ -367,7 +367,7 @@ func TestHeaderAtItsLimits(t *testing.T) {
 	withConnection(t, 1, func(t *testing.T, conn net.Conn) {
 		body := strings.Repeat("\n", 64<<10)
 		responses := bufio.NewReader(conn)
-		large := strings.Repeat("X: "+strings.Repeat("a", 250)+"\r\n", maxHeaderLines-3)
+		large := strings.Repeat("X: "+strings.Repeat("a", 250)+"\r\n", maxHeaderLines-2)
 		for _, fields := range []string{large, "", large} {
 			send(t, conn, fmt.Sprintf("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n%s\r\n%s", len(body), fields, body))
 			awaitResponse(t, responses)
@@ -426,24 +426,28 @@ func TestEvictionDoesNotDelayAccept(t *testing.T) {
 }
 
 func TestHeaderIsTrimmed(t *testing.T) {
-	for lines, want := range map[int]int{maxHeaderLines: http.StatusOK, maxHeaderLines + 1: http.StatusBadRequest} {
-		w := httptest.NewRecorder()
-		r := httptest.NewRequest("GET", "/", nil)
-		for i := range lines {
-			r.Header.Set(fmt.Sprint(i), "")
-		}
-		r.Header.Set("Range", "bytes=0-0,1-1")
-		r.Trailer = http.Header{"A": nil}
-		trimHeader(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
-		if w.Code != want {
-			t.Errorf("%d lines: status %d, want %d", lines, w.Code, want)
-		}
-		if r.Trailer != nil {
-			t.Errorf("%d lines: the trailer %v remains", lines, r.Trailer)
-		}
-		if len(r.Header) > maxHeaderLines {
-			t.Errorf("%d lines: %d of them remain, want at most %d", lines, len(r.Header), maxHeaderLines)
-		}
+	r := httptest.NewRequest("GET", "/", nil)
+	r.Header.Set("Range", "bytes=0-0,1-1")
+	r.Trailer = http.Header{"A": nil}
+	trimHeader(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), r)
+	if r.Trailer != nil || len(r.Header) > 0 {
+		t.Errorf("the header %v and the trailer %v remain", r.Header, r.Trailer)
+	}
+}
+
+func TestHeaderLinesAreCounted(t *testing.T) {
+	for lines, want := range map[int]int{maxHeaderLines: http.StatusOK, maxHeaderLines + 1: http.StatusRequestHeaderFieldsTooLarge} {
+		withConnection(t, 1, func(t *testing.T, conn net.Conn) {
+			send(t, conn, "GET / HTTP/1.1\r\nHost: h\r\n"+strings.Repeat("X: a\r\n", lines-1)+"\r\n")
+			res, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if res.StatusCode != want {
+				t.Errorf("%d lines: status %d, want %d", lines, res.StatusCode, want)
+			}
+			<-time.After(time.Second) // net/http lingers before it closes
+		})
 	}
 }
 
