@@ -1,18 +1,19 @@
 // Package rawjson takes a JSON text apart without allocating.
 //
 // encoding/json copies every name and string that it passes, some of them several times, so a bulk
-// write of 100 MB could take five times that. This package leaves validation to encoding/json, and
+// write of 100 MB could take five times that. This package leaves validation to jsonsyntax, and
 // only finds the parts of a valid text.
 package rawjson
 
 import (
 	"bytes"
-	"encoding/json"
 	"iter"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"hearsay/node/io/jsonsyntax"
 )
 
 // A Value is a valid JSON text without white space around it. The empty Value stands for one that
@@ -32,10 +33,10 @@ const (
 	Object Kind = "object"
 )
 
-// Parse returns text as a Value, or a *json.SyntaxError.
+// Parse returns text as a Value, or its first syntax error.
 func Parse(text []byte) (Value, error) {
-	if !json.Valid(text) {
-		return nil, json.Unmarshal(text, new(struct{})) // fails before it decodes anything
+	if err := jsonsyntax.Check(text); err != nil {
+		return nil, err
 	}
 	return bytes.TrimSpace(text), nil
 }
