@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"hearsay/node/io/bounded"
@@ -20,9 +21,13 @@ import (
 // An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a
 // namespace by its id.
 type Account struct {
+	// OnQuotaWait, if it is not nil, is called before a request waits for Cloudflare's rate limit.
+	OnQuotaWait func(time.Duration)
+
 	client   *Client
 	endpoint Endpoint
 	path     string // URL path of the account, relative to client.URL
+	quota    *quota // nil at a node
 }
 
 // Account returns the node's REST API. Its requests use the settings of c.
@@ -35,9 +40,10 @@ const CloudflareURL = "https://api.cloudflare.com/client/v4"
 
 // Cloudflare returns an account at Cloudflare. The URL of c is the base URL of the API, which is
 // usually CloudflareURL, and its Token is an API token. Cloudflare ignores the settings for
-// consistency, and has no profiles.
+// consistency, and has no profiles. When Cloudflare's rate limit is nearly reached, the requests of
+// the account wait until it is renewed.
 func Cloudflare(c *Client, accountID string) *Account {
-	return &Account{client: c, endpoint: CloudflareAPI, path: "/accounts/" + url.PathEscape(accountID)}
+	return &Account{client: c, endpoint: CloudflareAPI, path: "/accounts/" + url.PathEscape(accountID), quota: newQuota()}
 }
 
 // A Namespace is a set of keys. Its id is permanent, and its title can be changed.
@@ -143,7 +149,7 @@ const headerMetadata = "Hearsay-Metadata"
 func (a *Account) Get(ctx context.Context, id, key string) (e Entry, err error) {
 	r := a.request(http.MethodGet, "namespaces", id, "values", key)
 	r.setHeader(headerMetadata, "true")
-	e.Info, err = a.client.call(ctx, r, func(resp *http.Response) (err error) {
+	e.Info, err = a.send(ctx, r, func(resp *http.Response) (err error) {
 		wrongServer := a.endpoint == ClientPort && resp.Header.Get(headerVersion) == ""
 		if resp.StatusCode != http.StatusOK || wrongServer {
 			env, err := r.readEnvelope(resp)
@@ -294,7 +300,7 @@ func (a *Account) request(method string, segments ...string) *request {
 
 // call sends r and decodes the result of its envelope into result, which may be nil.
 func (a *Account) call(ctx context.Context, r *request, result any) (env envelope, err error) {
-	info, err := a.client.call(ctx, r, func(resp *http.Response) (err error) {
+	info, err := a.send(ctx, r, func(resp *http.Response) (err error) {
 		env, err = r.readEnvelope(resp)
 		switch {
 		case err != nil:
@@ -330,7 +336,7 @@ type envelope struct {
 // readEnvelope returns the zero envelope if the body is something else.
 func (r *request) readEnvelope(resp *http.Response) (env envelope, err error) {
 	body, err := r.readJSON(resp)
-	if err != nil || json.Unmarshal(body, &env) != nil {
+	if err != nil || unmarshal(body, &env) != nil {
 		return envelope{}, err
 	}
 	return env, nil

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -229,7 +228,7 @@ func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out an
 	if err != nil {
 		return err
 	}
-	if json.Unmarshal(body, out) != nil || !confirmed() {
+	if unmarshal(body, out) != nil || !confirmed() {
 		return r.failure(resp, 0, "")
 	}
 	return nil
@@ -250,7 +249,7 @@ func (a *Admin) open(ctx context.Context, r *request) (*http.Response, error) {
 	if errors.Is(err, bounded.ErrTooLarge) {
 		return nil, err
 	}
-	_ = json.Unmarshal(body, &reason) // without a reason, the error matches ErrWrongEndpoint
+	_ = unmarshal(body, &reason) // without a reason, the error matches ErrWrongEndpoint
 	if len(reason.Errors) > 0 {
 		return nil, reason.failure(r, resp)
 	}

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
 	"net/url"
 )
@@ -42,7 +41,7 @@ func (a *Admin) Probe(ctx context.Context) error {
 			result.Why = "the node is not ready; it tells the reason to a token with the scope metrics"
 		}
 	}
-	_ = json.Unmarshal(body, &result) // without a reason, the error matches ErrWrongEndpoint
+	_ = unmarshal(body, &result) // without a reason, the error matches ErrWrongEndpoint
 	if resp.StatusCode == http.StatusOK && result.Ready {
 		return nil
 	}

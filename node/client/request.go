@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +15,7 @@ import (
 	"sync/atomic"
 
 	"hearsay/node/io/bounded"
+	"hearsay/node/io/jsonsyntax"
 )
 
 // maxResponse is the largest response body that is read into memory, in bytes.
@@ -38,13 +41,13 @@ type request struct {
 func (r *request) send(ctx context.Context, transport http.RoundTripper, token string) (*http.Response, error) {
 	body := r.body
 	if r.json != nil {
-		var text bytes.Buffer
-		enc := json.NewEncoder(&text)
-		enc.SetEscapeHTML(false) // escapes would count against the size limit of metadata
-		if err := enc.Encode(r.json); err != nil {
+		// Escapes would count against the size limit of metadata. A json.Encoder cannot leave out
+		// those of U+2028 and U+2029.
+		text, err := jsonv2.Marshal(r.json, json.DefaultOptionsV1(), jsontext.EscapeForHTML(false), jsontext.EscapeForJS(false))
+		if err != nil {
 			return nil, err
 		}
-		body = &text
+		body = bytes.NewReader(text)
 		r.setHeader("Content-Type", "application/json")
 	}
 	target := r.base + r.path
@@ -119,6 +122,14 @@ func (r *request) readJSON(resp *http.Response) ([]byte, error) {
 		return nil, fmt.Errorf("read the response from %s: %w", r.base, err)
 	}
 	return body, nil
+}
+
+// unmarshal is like json.Unmarshal, but an invalid text takes no more memory than a valid one.
+func unmarshal(text []byte, v any) error {
+	if err := jsonsyntax.Check(text); err != nil {
+		return err
+	}
+	return json.Unmarshal(text, v)
 }
 
 // A responseBody reports a broken connection as a NoResponseError.
