@@ -57,7 +57,9 @@ func TestOnlyAReachedAddressIsTriedAgain(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			attempts := 0
-			err := (&Account{Log: io.Discard, reached: tt.reached}).Retry(t.Context(), func() error {
+			a := accountThrough(broken)
+			a.reached = tt.reached
+			err := a.Retry(t.Context(), func() error {
 				attempts++
 				return &tt.failure
 			})

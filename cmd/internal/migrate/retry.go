@@ -12,8 +12,8 @@ import (
 )
 
 // maxAttempts and maxPause limit the retries of a request. The pause between attempts starts at one
-// second and doubles. Together the pauses outlast Cloudflare's rate limit, which blocks a client
-// for five minutes.
+// second and doubles. Together the pauses outlast the five minutes for which Cloudflare blocks a
+// user whose other programs have exceeded its rate limit.
 const (
 	maxAttempts = 10
 	maxPause    = 5 * time.Minute
@@ -41,7 +41,12 @@ func apiError(err error) client.Error {
 // Retry calls try until it succeeds, fails permanently, or has been called maxAttempts times. The
 // request must be safe to repeat.
 func (a *Account) Retry(ctx context.Context, try func() error) error {
+	a.API.OnQuotaWait = a.logQuotaWait
 	for attempt := 1; ; attempt++ {
+		// The wait comes first, because try may choose its keys by the time that they have left.
+		if err := a.API.AwaitQuota(ctx); err != nil {
+			return err
+		}
 		err := try()
 		if err == nil {
 			a.reached = true
@@ -57,6 +62,11 @@ func (a *Account) Retry(ctx context.Context, try func() error) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+func (a *Account) logQuotaWait(wait time.Duration) {
+	fmt.Fprintf(a.Log, "Cloudflare's rate limit is nearly reached; waiting %v, so that your other API calls are not blocked\n",
+		max(wait.Round(time.Second), time.Second))
 }
 
 func (a *Account) isTemporary(err error, attempt int) bool {
