@@ -111,7 +111,7 @@ func TestBulkSliceCountsTheBookmark(t *testing.T) {
 	ns := c.create("n")
 	before := len(c.backend.BatchSizes())
 	bookmark := c.backend.BookmarkKey().Seal(apitest.BookmarkOfOrigins(160, time.Unix(apitest.Epoch, 0)))
-	keys := "[" + strings.Repeat(`"k",`, 199) + `"k"]`
+	keys := keyList(200)
 	if got := c.do("DELETE", ns+"/bulk", keys, "Hearsay-Bookmark", bookmark); got.code != 200 {
 		t.Fatalf("bulk delete: %d %s", got.code, got.body)
 	}

@@ -23,7 +23,7 @@ func TestBulk(t *testing.T) {
 		{"key":"a","value":"text","metadata":{"m": 1},"expiration_ttl":60},
 		{"key":"b","value":"AP8=","base64":true,"expiration":1900000000.5},
 		{"key":"c","value":"1","metadata":null,"expiration":null,"unknown":[]},
-		{"key":"d","value":""},
+		{"key":"d","value":"`+strings.Repeat("large", 20_000)+`"},
 		{"key":"d","value":"the last one wins"}]`)
 	if got := c.do("GET", ns+"/values/b", ""); got.body != "\x00\xff" || got.header.Get("Expiration") != "1900000000" {
 		t.Errorf("b is %q and expires %s, want what base64 said and 1900000000", got.body, got.header.Get("Expiration"))
@@ -39,6 +39,9 @@ func TestBulk(t *testing.T) {
 	c.want(`{"values":{"cut":"a�b�c"}}`, "POST", ns+"/bulk/get", `{"keys":["cut"]}`)
 	c.want("null", "DELETE", ns+"/values/cut", "")
 	c.want(`{"values":{"c":1}}`, "POST", ns+"/bulk/get", `{"keys":["c"],"type":"json"}`)
+
+	// An empty value.
+	c.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[{"key":"d","value":""}]`)
 
 	// Both routes for bulk deletes, and an empty list.
 	c.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", `["a","absent"]`)
@@ -239,6 +242,7 @@ func TestBulkRefuses(t *testing.T) {
 	}
 	for _, body := range []string{
 		`[1]`,
+		`[{"key":"k","value":"v","expiration_ttl":1},{"key":"k","value":"v"}]`,
 		`[{"key":1,"value":"v"}]`,
 		`[{"key":"k","value":1}]`,
 		`[{"key":"k","value":"v","expiration_ttl":"soon"}]`,
@@ -262,11 +266,20 @@ func TestBulkBodyIsBounded(t *testing.T) {
 	c.refused(413, 10012, "bulk delete: 'the body must be at most 100000000 bytes'", "DELETE", ns+"/bulk", " "+list)
 }
 
+// keyList returns a JSON array of n different keys.
+func keyList(n int) string {
+	keys := make([]string, n)
+	for i := range keys {
+		keys[i] = fmt.Sprintf(`"k%04d"`, i)
+	}
+	return "[" + strings.Join(keys, ",") + "]"
+}
+
 func TestBulkGoesInSlices(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
 	before := len(c.backend.BatchSizes())
-	many := "[" + strings.Repeat(`"k",`, 2499) + `"k"]`
+	many := keyList(2500)
 	c.want(`{"successful_key_count":2500,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", many)
 	if got := c.backend.BatchSizes()[before:]; !slices.Equal(got, []int{1000, 1000, 500}) {
 		t.Errorf("2500 deletes went in slices of %v, want 1000, 1000, 500", got)
@@ -286,11 +299,7 @@ func TestBulkGoesInSlices(t *testing.T) {
 func TestBulkListsFailedKeys(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
-	keys := make([]string, 1002) // the first slice, which succeeds, and two more
-	for i := range keys {
-		keys[i] = fmt.Sprintf(`"k%04d"`, i)
-	}
-	list := "[" + strings.Join(keys, ",") + "]"
+	list := keyList(1002) // the first slice, which succeeds, and two more
 	c.backend.FailAfter(1, api.ErrOverloaded)
 	c.do("DELETE", ns+"/bulk", list).wantFailure(t, 503, `"result":{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`)
 	c.refused(503, 10001, "bulk delete: 'The node is overloaded. Please try again.'", "DELETE", ns+"/bulk", list)

@@ -1,7 +1,6 @@
 package rest_test
 
 import (
-	"strings"
 	"testing"
 
 	"hearsay/node"
@@ -18,7 +17,7 @@ func TestUnconfirmedWriteFails(t *testing.T) {
 		{"PUT", ns + "/values/k", "v", 0},
 		{"DELETE", ns + "/values/k", "", 0},
 		{"PUT", ns + "/bulk", `[{"key":"k","value":"v"}]`, 0},
-		{"DELETE", ns + "/bulk", "[" + strings.Repeat(`"k",`, 1000) + `"last"]`, 1},
+		{"DELETE", ns + "/bulk", keyList(1001), 1},
 		{"POST", "", `{"title":"m"}`, 0},
 		{"PUT", ns, `{"title":"m"}`, 0},
 		{"DELETE", ns, "", 0},
