@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf16"
 
 	"hearsay/node/testsupport/testenv"
@@ -43,6 +44,7 @@ func TestEveryFormOfAFileGivesTheSameResult(t *testing.T) {
 		keys   = "[\n" + `{"name":"a/é","expiration":4102444800,"metadata":{"m":"<é"}},` + "\n" + `{"name":"b"}` + "\n]\n"
 		values = "{\n" + `  "a/é": "<😀>",` + "\n" + `  "b": "2"` + "\n}\n"
 	)
+	loads := make(map[string]string) // by the title of their namespace
 	for form := range savedForms("") {
 		for name, text := range map[string]string{"pairs": pairs, "keys": keys, "values": strings.ReplaceAll(values, `"2"`, `"2" `)} {
 			writeFile(t, name+".json", savedForms(text)[form])
@@ -53,11 +55,17 @@ func TestEveryFormOfAFileGivesTheSameResult(t *testing.T) {
 			if r := hearsayIn(t, savedForms(pairs)[form], append(strings.Fields("kv "+load), title)...); r.code != exitOK {
 				t.Fatalf("%s, saved by %s: %+v", load, form, r)
 			}
-			must(t, "kv", "export", title, "-n", title)
-			if got := readFile(t, title+"/"+title+".json"); got != pairs {
-				t.Errorf("%s, saved by %s, writes %s", load, form, got)
-			}
+			loads[title] = load + ", saved by " + form
 		}
+	}
+	must(t, "kv", "export", "dump")
+	for title, load := range loads {
+		if got := readFile(t, "dump/"+title+".json"); got != pairs {
+			t.Errorf("%s, writes %s", load, got)
+		}
+	}
+	for form, text := range savedForms(keys) {
+		writeFile(t, "keys.json", text)
 		if got := must(t, "kv", "bulk", "get", "keys.json", "-n", form+"0"); got != values {
 			t.Errorf("bulk get, saved by %s, prints %s", form, got)
 		}
@@ -88,13 +96,39 @@ func TestBulkChecksAllOfItsInputFirst(t *testing.T) {
 	if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {
 		t.Errorf("the copies of standard input are left: %v, %v", left, err)
 	}
+}
 
-	r := hearsayIn(t, `[{"key":"a","value":"","expiration":3600},{"key":"b","value":""}]`, "kv", "bulk", "put", "-", "-n", "n", "-o", "json")
-	if r.stdout != `{"keys":1,"expired":1}`+"\n" || !strings.Contains(r.stderr, "warning: left out 1 key") {
-		t.Errorf("with an expired key: got %+v, want it counted", r)
+func TestBulkPutLeavesOutNothing(t *testing.T) {
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
+	must(t, "kv", "namespace", "create", "n")
+	put := func(expiration int64) result {
+		pairs := fmt.Sprintf(`[{"key":"a","value":"1"},`+"\n"+`{"key":"b","value":"2","expiration":%d}]`, expiration)
+		return hearsayIn(t, pairs, "kv", "bulk", "put", "-", "-n", "n", "-o", "json")
 	}
-	hearsayIn(t, `[{"key":"binary","value":"/w==","base64":true}]`, "kv", "bulk", "put", "-", "-n", "n").checkCode(t, exitOK)
-	checkContains(t, hearsayIn(t, `["binary","b"]`, "kv", "bulk", "get", "-", "-n", "n").stderr, "warning: 1 value may be binary")
+	for _, expiration := range []int64{3600, time.Now().Unix() + 59} {
+		if r := put(expiration); !r.exited(exitFailed, `standard input:2:1: key "b"`) || !strings.Contains(r.stderr, "hearsay kv import") {
+			t.Errorf("with the expiration %d: got %+v, want an error that names the line and 'kv import'", expiration, r)
+		}
+	}
+	if got := must(t, "kv", "key", "list", "-n", "n"); got != "[]\n" {
+		t.Errorf("the invalid files have written %s", got)
+	}
+	// An import would leave this key out. A slow machine may fail to write it in time.
+	if r := put(time.Now().Unix() + 69); r.code == exitOK && r.stdout != `{"keys":2}`+"\n" {
+		t.Errorf("with a key that expires soon: got %+v, want both keys written", r)
+	}
+}
+
+func TestBulkGet(t *testing.T) {
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
+	must(t, "kv", "namespace", "create", "n")
+	const pairs = `[{"key":"binary","value":"/w==","base64":true},{"key":"text","value":"\ufffd"},{"key":"b","value":""}]`
+	hearsayIn(t, pairs, "kv", "bulk", "put", "-", "-n", "n").checkCode(t, exitOK)
+	hearsayIn(t, `["text"]`, "kv", "bulk", "get", "-", "-n", "n").checkCode(t, exitOK)
+	r := hearsayIn(t, `["text","binary","b"]`, "kv", "bulk", "get", "-", "-n", "n", "-o", "json")
+	if !r.exited(exitFailed, "damages binary values") || !strings.Contains(r.stdout, `"b":""}`) {
+		t.Errorf("with a binary value: got %+v, want all keys and an error", r)
+	}
 	for input, want := range map[string]string{`[]`: "{}\n", `["b","a"]`: `{"b":"","a":null}` + "\n"} {
 		if r := hearsayIn(t, input, "kv", "bulk", "get", "-", "-n", "n", "-o", "json"); r.stdout != want {
 			t.Errorf("bulk get of %s: got %+v, want %s", input, r, want)

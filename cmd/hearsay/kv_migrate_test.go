@@ -7,12 +7,12 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/node/testsupport/testenv"
 )
 
 func TestExportIgnoresProfile(t *testing.T) {
@@ -98,27 +98,49 @@ func TestCopyOntoItselfIsRefused(t *testing.T) {
 	must(t, "kv", "import", "cloudflare:a", "--as", "copy")
 }
 
-func TestStaleExportWarns(t *testing.T) {
-	const year = "31536000.000"
-	for staleness, warnings := range map[string]int{"1.500": 0, "61.000": 1, year: 1, "unknown": 1} {
-		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Hearsay-Staleness", staleness)
-			result := `[{"id": "1", "title": "notes"}]`
-			if strings.HasSuffix(r.URL.Path, "/keys") {
-				result = "[]"
-				limit, _ := strconv.ParseFloat(r.Header.Get("Hearsay-Max-Staleness"), 64)
-				if seconds, err := strconv.ParseFloat(staleness, 64); err == nil && seconds > limit {
-					t.Errorf("a node that is %s s behind would refuse the export's limit of %.0f s", staleness, limit)
-				}
-			}
-			fmt.Fprintf(w, `{"success": true, "result": %s}`, result)
-		}))
-		r := hearsay(t, "kv", "export", t.TempDir()+"/dump", "--api", node.URL)
-		node.Close()
-		if r.code != exitOK || strings.Count(r.stderr, "warning: the export may lack") != warnings {
-			t.Errorf("staleness %s: got %+v, want %d warnings", staleness, r, warnings)
-		}
+func TestExportFromANodeThatIsCutOffFails(t *testing.T) {
+	testenv.LongOnly(t, "waits for a node that cannot catch up")
+	c := startDev(t, 2, 1)
+	t.Chdir(t.TempDir())
+	writer, reader := c.Nodes()[0], c.Nodes()[1]
+	must(t, "kv", "namespace", "create", "notes", "--write", "all", "--api", writer.APIAddr())
+	must(t, "kv", "key", "put", "first", "v", "-n", "notes", "--write", "all", "--api", writer.APIAddr())
+	c.Isolate(reader.Identity().Name)
+	must(t, "kv", "key", "put", "second", "v", "-n", "notes", "--api", writer.APIAddr())
+	if r := hearsay(t, "kv", "export", "dump", "--api", reader.APIAddr()); !r.exited(exitFailed, "the export may lack writes") {
+		t.Errorf("got %+v, want a failure", r)
 	}
+	checkContains(t, readFile(t, "dump/notes.json"), "first")
+}
+
+// The node is behind and fails during the first command, and has recovered for the second.
+func TestResumedExportRemembersItsGaps(t *testing.T) {
+	var recovered atomic.Bool
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !recovered.Load() {
+			w.Header().Set("Hearsay-Staleness", "unknown")
+		}
+		switch {
+		case !strings.HasSuffix(r.URL.Path, "/keys"):
+			fmt.Fprint(w, `{"success": true, "result": [{"id": "1", "title": "notes"}]}`)
+		case recovered.Load():
+			fmt.Fprint(w, `{"success": true, "result": []}`)
+		default:
+			w.WriteHeader(http.StatusForbidden)
+		}
+	}))
+	defer node.Close()
+	t.Setenv("HEARSAY_API", node.URL)
+	t.Chdir(t.TempDir())
+	r := hearsay(t, "kv", "export", "dump")
+	checkContains(t, r.stderr, "the export may lack writes of any age")
+	_, position, _ := strings.Cut(r.stderr, "--resume ")
+	position, _, _ = strings.Cut(position, "\n")
+	recovered.Store(true)
+	if r := hearsay(t, "kv", "export", "dump", "--resume", position); !r.exited(exitFailed, "from before --resume") {
+		t.Errorf("resumed at %s: got %+v, want a failure", position, r)
+	}
+	checkContains(t, readFile(t, "dump/notes.json"), "[")
 }
 
 func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"context"
 	"encoding/base64"
 	"fmt"
 	"maps"
@@ -92,30 +91,21 @@ func (f *File) readListing(limit int64) (listing, error) {
 	})
 }
 
-// Pairs returns the namespace in f, which is the input of 'wrangler kv bulk put' or the output of
-// 'bulk get'.
-func (f *File) Pairs() Source { return f.pairs(nil) }
+// Pairs returns the namespace in f for 'kv bulk put', which leaves out nothing. A pair whose
+// expiration the API would refuse therefore makes the file invalid.
+func (f *File) Pairs() Source { return f.pairs(nil, pair.checkWritable) }
 
-// pairs is like Pairs. If keys is not nil, it supplies what the output of 'bulk get' lacks.
-func (f *File) pairs(keys listing) Source {
-	read := func(_ context.Context, after string, yield func(pair) error) error {
-		started := after == ""
-		err := f.readPairs(keys, func(p pair) error {
-			if started {
-				return yield(p)
-			}
-			started = p.Key == after
-			return nil
-		})
-		if err == nil && !started {
-			return fmt.Errorf("%w: %s has no key %q", ErrNoResume, f.name, after)
-		}
-		return err
-	}
-	return Source{local: true, read: read}
+// pairs returns the namespace in f, which is the input of 'wrangler kv bulk put' or the output of
+// 'bulk get'. If keys is not nil, it supplies what the output of 'bulk get' lacks. The file is
+// invalid if one of its pairs fails check.
+func (f *File) pairs(keys listing, check func(pair) error) Source {
+	all := func(yield func(pair) error) error { return f.readPairs(keys, check, yield) }
+	last := &lastPairs{name: f.name, all: all, limit: maxPairs}
+	return Source{local: true, read: last.read, check: last.check}
 }
 
-func (f *File) readPairs(keys listing, yield func(pair) error) error {
+// readPairs calls yield for each pair of f. The value is nil if 'bulk get' did not find the key.
+func (f *File) readPairs(keys listing, check, yield func(pair) error) error {
 	// A file that is one bare pair looks like the output of 'bulk get' for keys with the names of
 	// its fields.
 	isBarePair, members := keys == nil, 0
@@ -133,11 +123,15 @@ func (f *File) readPairs(keys listing, yield func(pair) error) error {
 		default:
 			p, err = r.bulkPutElement()
 		}
-		if err != nil || p.Value == nil { // 'bulk get' prints null for a key that it did not find
+		if err != nil {
 			return err
 		}
-		if err := p.check(); err != nil {
-			return r.errorf("%w", err)
+		if p.Value != nil {
+			if err := check(p); err != nil {
+				return r.errorf("%w", err)
+			}
+		} else if _, isListed := keys[p.Key]; isListed {
+			p.missing = errDeleted
 		}
 		delete(absent, p.Key)
 		return yield(p)

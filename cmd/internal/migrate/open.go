@@ -8,8 +8,9 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+
+	"hearsay/node/io/bounded"
 )
 
 // A Path names local namespaces: a JSON file, a directory of such files, or Miniflare's state.
@@ -41,18 +42,44 @@ func (p *Path) Open() ([]Source, error) {
 	case dir != "":
 		return openMiniflare(dir, p.ID, p.Log)
 	}
+	return p.openDirectory()
+}
+
+func (p *Path) openDirectory() (sources []Source, err error) {
 	names, err := fs.Glob(os.DirFS(p.Name), "*.[jJ][sS][oO][nN]")
-	var sources []Source
+	nameByTitle := make(map[string]string)
 	for _, name := range names {
-		if other, ok := strings.CutPrefix(name, "._"); ok && slices.Contains(names, other) {
-			// macOS keeps the attributes of the other file in this one.
+		path := filepath.Join(p.Name, name)
+		if isAppleDouble(path) {
 			continue
 		}
-		s := (&File{name: filepath.Join(p.Name, name)}).Pairs()
+		s := (&File{name: path}).pairs(nil, pair.check)
 		s.Title = titleOf(name)
+		if other, ok := nameByTitle[s.Title]; ok { // a Position could not tell them apart
+			return nil, fmt.Errorf("%s and %s in %s both have the title %q; rename one, or import them one after the other",
+				other, name, p.Name, s.Title)
+		}
+		nameByTitle[s.Title] = name
 		sources = append(sources, s)
 	}
 	return sources, err
+}
+
+// isAppleDouble reports whether macOS keeps the attributes of another file at path. The name does
+// not suffice, because a title may begin with "._" too.
+func isAppleDouble(path string) bool {
+	const magic = "\x00\x05\x16\x07"
+	if !strings.HasPrefix(filepath.Base(path), "._") {
+		return false
+	}
+	f, err := bounded.OpenRegular(path)
+	if err != nil {
+		return false // the check of the source reports the error
+	}
+	defer f.Close()
+	start := make([]byte, len(magic))
+	_, err = io.ReadFull(f, start)
+	return err == nil && string(start) == magic
 }
 
 func (p *Path) openFile() (_ []Source, err error) {
@@ -73,7 +100,7 @@ func (p *Path) openFile() (_ []Source, err error) {
 	if p.file, err = OpenFile(p.Name, p.Stdin); err != nil {
 		return nil, err
 	}
-	s := p.file.pairs(keys)
+	s := p.file.pairs(keys, pair.check)
 	if p.file.pipe == nil {
 		s.Title = titleOf(p.Name)
 	}

@@ -77,8 +77,11 @@ func (p pair) write() node.Write {
 // withoutExpiring returns the pairs that Workers KV still accepts. It reuses the slice.
 func withoutExpiring(pairs []pair) []pair {
 	soon := time.Now().Add(minLife).Unix()
-	return slices.DeleteFunc(pairs, func(p pair) bool { return p.TTL == 0 && p.Expiration != 0 && p.Expiration < soon })
+	return slices.DeleteFunc(pairs, func(p pair) bool { return p.expiresBefore(soon) })
 }
+
+// expiresBefore reports whether p expires at a fixed time before t, which is in Unix seconds.
+func (p pair) expiresBefore(t int64) bool { return p.TTL == 0 && p.Expiration != 0 && p.Expiration < t }
 
 func checkKey(key string) error {
 	switch {
@@ -106,6 +109,16 @@ func (p pair) check() error {
 			p.Key, max(p.TTL, p.Expiration))
 	}
 	return checkKey(p.Key)
+}
+
+// checkWritable is like check, but also returns an error if p expires too soon to be written now.
+func (p pair) checkWritable() error {
+	if p.expiresBefore(time.Now().Unix() + kv.MinTTL) {
+		return fmt.Errorf("key %.60q has an expiration of %d, want seconds since 1970, at least %d from now; "+
+			"use expiration_ttl for a duration, or 'hearsay kv import' to leave out the expired keys of an old export",
+			p.Key, p.Expiration, kv.MinTTL)
+	}
+	return p.check()
 }
 
 // metadata is a key's metadata as compact JSON, or empty if it has none.
