@@ -3,6 +3,8 @@ package main
 import (
 	"bufio"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,10 +41,10 @@ func unitRestarts(t *testing.T, cmd *exec.Cmd) bool {
 func nodeOfUnit(t *testing.T, flags ...string) *exec.Cmd {
 	t.Helper()
 	const port = "127.0.0.1:0"
-	node := process(t.Context(), t, "node", "--cluster", "c", "--region", "r", "--data", t.TempDir(),
+	cmd := process(t.Context(), t, "node", "--cluster", "c", "--region", "r", "--data", t.TempDir(),
 		"--api", port, "--peer", port, "--admin", port, "--monitor", port)
-	cmd := exec.CommandContext(t.Context(), "sh", slices.Concat([]string{"-c", `ulimit -c 0 && exec "$@"`, "sh"}, node.Args, flags)...)
-	cmd.Env = slices.Concat(node.Env, []string{"GOTRACEBACK="}, unitSetting(t, "Environment"))
+	cmd.Args = append(cmd.Args, flags...)
+	cmd.Env = slices.Concat(cmd.Env, []string{"GOTRACEBACK="}, unitSetting(t, "Environment"))
 	return cmd
 }
 
@@ -78,11 +80,42 @@ func TestSystemdRestartsANodeThatHasCrashed(t *testing.T) {
 	}
 }
 
-func TestSystemdDoesNotRestartANodeWithInvalidSettings(t *testing.T) {
-	cmd := nodeOfUnit(t, "--cache-size", "much")
-	if out, err := cmd.CombinedOutput(); err == nil || unitRestarts(t, cmd) {
-		t.Errorf("the node ends with %v and prints %q, want a failure that the unit does not restart", err, out)
+// A missing file has the same exit code as a certificate that is not valid yet, or has expired.
+func TestSystemdRestartsANodeWhoseFilesHaveNotArrived(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "missing")
+	for _, flags := range [][]string{
+		{"--tokens-file", missing},
+		{"--tls-cert-file", missing, "--tls-key-file", missing, "--tls-ca-file", missing, "--cluster-key-file", missing},
+	} {
+		cmd := nodeOfUnit(t, flags...)
+		if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), "no such file") || !unitRestarts(t, cmd) {
+			t.Errorf("with %s, the node ends with %v and prints %q, want a failure that the unit restarts", flags[0], err, out)
+		}
 	}
+}
+
+// Podman refuses a tmpfs with an owner, and an image without a registry unless the machine has an
+// alias for it. The image hearsay is built, and never pulled.
+func TestComposeFileSuitsPodman(t *testing.T) {
+	var compose struct {
+		Services map[string]struct {
+			Image string
+			Tmpfs []string
+		}
+	}
+	if err := yaml.Unmarshal([]byte(readFile(t, "../../compose.yaml")), &compose); err != nil {
+		t.Fatal(err)
+	}
+	owner := regexp.MustCompile(`\b[ug]id=`)
+	for name, service := range compose.Services {
+		if slices.ContainsFunc(service.Tmpfs, owner.MatchString) {
+			t.Errorf("%s has the tmpfs %q, want neither uid nor gid", name, service.Tmpfs)
+		}
+		if service.Image != "${NODE_IMAGE:-hearsay}" && !strings.Contains(service.Image, "docker.io/") {
+			t.Errorf("%s has the image %q, want its full name", name, service.Image)
+		}
+	}
+	checkContains(t, readFile(t, "../../deploy/Dockerfile"), "ARG GO_IMAGE=docker.io/")
 }
 
 // The first process of a container exits with 2 after a crash, whatever GOTRACEBACK says.
