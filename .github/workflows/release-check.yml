@@ -27,7 +27,7 @@ jobs:
           - {check: guides-test, root: true}
           - {check: cluster-test, root: true}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup

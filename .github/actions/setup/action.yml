@@ -3,11 +3,11 @@ description: Installs Go and Node.js, and adapts Ubuntu to the tests. The Makefi
 runs:
   using: composite
   steps:
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version: "1.27"
         check-latest: true # the newest patch, even if the runner has an older one
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
     - name: Let tests create network namespaces without root
