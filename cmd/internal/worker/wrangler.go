@@ -20,7 +20,7 @@ import (
 
 // pinnedWrangler is the version of wrangler that hearsay installs for a project that has none.
 // cmd/internal/e2e tests that version.
-const pinnedWrangler = "4.178.0"
+const pinnedWrangler = "4.180.0"
 
 // installWait limits how long npm may take to install wrangler.
 const installWait = 10 * time.Minute
