@@ -11,12 +11,11 @@ function afterRequire(pattern, visit) {
   };
 }
 
-// afterImport does the same for ES modules, each of which imports itself in an added last line. It needs Node.js 22.15.
-// Some versions fail if its hook is combined with an asynchronous loader, so it gives way to those.
+// afterImport does the same for ES modules, each of which imports itself in an added last line.
 function afterImport(pattern, visit) {
-  if (!Module.registerHooks || /--(experimental-)?loader/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)) return;
+  if (!Module.registerHooks) return; // the project runs on a Node.js before 22.15
   globalThis[Symbol.for("hearsay.imported")] = visit;
-  const hooks = Module.registerHooks({
+  Module.registerHooks({
     load(url, context, next) {
       const loaded = next(url, context);
       if (!loaded.format?.startsWith("module") || !url.startsWith("file:") || !pattern.test(url)) return loaded;
@@ -25,11 +24,6 @@ function afterImport(pattern, visit) {
       return /\bexport\b/.test(source) ? { ...loaded, source: `${source}\n;${added}` } : loaded;
     },
   });
-  const { register } = Module;
-  Module.register = (...args) => {
-    hooks.deregister();
-    return register(...args);
-  };
 }
 
 module.exports = { afterRequire, afterImport };
