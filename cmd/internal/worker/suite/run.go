@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -232,10 +234,18 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 // executeOn runs the test command under a hook that sends its KV calls to g, and collects the logs
 // in r.
 func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
+	copies, err := os.MkdirTemp("", "hearsay-state-")
+	if err != nil {
+		return fmt.Errorf("create a directory for the copy of the local state: %w", err)
+	}
+	defer os.RemoveAll(copies)
 	settings := g.HookSettings()
-	settings.Tests = true
-	settings.Isolate = true
-	h, err := hook.Install(settings)
+	if settings.StateCopies, err = filepath.Abs(copies); err != nil {
+		return err
+	}
+	testSettings := settings
+	testSettings.Tests = true
+	h, err := hook.Install(testSettings)
 	if err != nil {
 		return err
 	}
@@ -243,7 +253,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
-	server := s.newLazyServer(ctx, g, abort)
+	server := s.newLazyServer(ctx, settings, abort)
 	defer server.close()
 	if s.needsServer {
 		if _, err := server.url(context.WithoutCancel(ctx)); err != nil {

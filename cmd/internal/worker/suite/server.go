@@ -43,11 +43,11 @@ type lazyServer struct {
 }
 
 // newLazyServer returns a server that calls abort if it cannot start.
-func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway, abort func()) *lazyServer {
+func (s *Search) newLazyServer(ctx context.Context, settings hook.Settings, abort func()) *lazyServer {
 	ctx, stop := context.WithCancel(ctx)
 	l := &lazyServer{ready: make(chan struct{}), stop: stop, abort: abort}
 	l.start = func() {
-		if l.err = s.startServer(ctx, g, l); l.err != nil {
+		if l.err = s.startServer(ctx, settings, l); l.err != nil {
 			l.err = fmt.Errorf("start the Worker for WORKER_URL: %w", l.err)
 			defer abort()
 		}
@@ -57,7 +57,7 @@ func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway, abort fun
 }
 
 // startServer starts the development server of l, and waits until it is ready.
-func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServer) (err error) {
+func (s *Search) startServer(ctx context.Context, settings hook.Settings, l *lazyServer) (err error) {
 	if s.server.Args == nil {
 		if s.server, err = worker.NewServerCommand(ctx, s.Serve, s.Progress); err != nil {
 			return err
@@ -65,8 +65,6 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 		s.Progress(fmt.Sprintf("  The tests fetch WORKER_URL, so each run starts '%v'.", s.server))
 	}
 
-	settings := g.HookSettings()
-	settings.Isolate = true
 	scan := func(line string) {
 		if ctx.Err() != nil { // what a server prints when it is stopped is unrelated to its error
 			return
