@@ -80,3 +80,30 @@ func TestIDsComeFromTheConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestStateIsFoundWhereEachToolKeepsIt(t *testing.T) {
+	create := func(dir string) {
+		check(t, os.CopyFS(dir, fstest.MapFS{"notes/blobs/aa": {Data: []byte("v")}, indexDir: {Mode: os.ModeDir}}))
+		index := database(t, createEntries+"; insert into _mf_entries values('k', 'aa', null, null); pragma wal_checkpoint(truncate)")
+		check(t, os.Rename(index, dir+"/"+indexDir+"/"+hashOf("notes")+".sqlite"))
+	}
+	wantNotes := func(path string) {
+		if sources, err := (&Path{Name: path}).Open(); err != nil || len(sources) != 1 || sources[0].Title != "notes" {
+			t.Errorf("%s has the namespaces %v and the error %v, want only notes", path, sources, err)
+		}
+	}
+	// The last two are the layouts of --persist-to and of the option persist of getPlatformProxy.
+	for _, below := range []string{".wrangler/state/v3/kv", ".cloudflare/state/v3/kv", "v3/kv", "kv"} {
+		project := t.TempDir()
+		check(t, os.WriteFile(project+"/package.json", []byte("{}"), 0o600))
+		create(project + "/" + below)
+		wantNotes(project)
+	}
+
+	both := t.TempDir()
+	create(both + "/.wrangler/state/v3/kv")
+	create(both + "/.cloudflare/state/v3/kv")
+	_, err := (&Path{Name: both}).Open()
+	wantError(t, err, "several local states")
+	wantNotes(both + "/.cloudflare/state")
+}
