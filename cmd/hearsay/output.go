@@ -1,9 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"io"
 	"os"
@@ -85,13 +86,12 @@ func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
 		return printData(cmd, result)
 	}
-	var text bytes.Buffer
-	enc := json.NewEncoder(&text)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(result); err != nil {
+	// Escapes could make metadata too long to be written back.
+	text, err := jsonv2.Marshal(result, json.DefaultOptionsV1(), jsontext.EscapeForHTML(false), jsontext.EscapeForJS(false))
+	if err != nil {
 		return err
 	}
-	_, err := cmd.OutOrStdout().Write(bounded.Indent(text.Bytes()))
+	_, err = cmd.OutOrStdout().Write(append(bounded.Indent(text), '\n'))
 	return err
 }
 

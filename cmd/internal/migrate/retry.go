@@ -22,14 +22,6 @@ const (
 // errSkipped means that the API accepted a bulk write but left out some keys.
 var errSkipped = errors.New("some keys were not written")
 
-// checkSkipped turns the results of a bulk write into one error.
-func checkSkipped(skipped []string, err error) error {
-	if len(skipped) > 0 {
-		return fmt.Errorf("%w: %q and %d others", errSkipped, skipped[0], len(skipped)-1)
-	}
-	return err
-}
-
 // apiError returns the response that err reports, or the zero Error.
 func apiError(err error) client.Error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
