@@ -92,7 +92,7 @@ func TestTheLastWriteOfAKeyWins(t *testing.T) {
 			a := newAccount(t)
 			want := write(r, a, must(a.API.CreateNamespace(r.Context(), "n")).ID)
 			if got := contentOf(r.Context(), a)["n"]; !reflect.DeepEqual(got, want) {
-				r.Errorf("the namespace has %.8s, want %.8s", got, want)
+				r.Errorf("the namespace has %.8v, want %.8v", got, want)
 			}
 		}
 		t.Run(name, func(t *testing.T) { rapid.Check(t, func(r *rapid.T) { rapid.SyncTest(r, property) }) })
