@@ -65,6 +65,10 @@ func syntaxError(err error, source string, tokens token.Tokens) *Error {
 	if strings.Contains(e.Text, "already defined") {
 		return e
 	}
+	if strings.HasPrefix(e.Text, "tab character cannot") { // the tokens end here, so a brace seems open
+		e.Text = "a tab comes before the name of this field: use spaces instead"
+		return e
+	}
 	if lines := strings.Split(source, "\n"); e.Line >= 1 && e.Line <= len(lines) {
 		if found := unquotedVariable.FindStringSubmatch(lines[e.Line-1]); found != nil {
 			e.Text += fmt.Sprintf("; inside braces or brackets a variable needs quotes: %q", found[1])
