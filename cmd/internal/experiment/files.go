@@ -20,7 +20,8 @@ import (
 //   - Text from a file enters a path only through fileName.
 //   - Each directory that hearsay names is created by makeResultDir, which refuses a link. The
 //     directories that the user names, and out, may be links.
-//   - Files are written with package atomicfile, which replaces a link instead of following it.
+//   - Files are written under a new name and then renamed, which replaces a link instead of
+//     following it.
 
 // maxFileName limits the result of fileName, in bytes. File systems allow 255, and the rest is for
 // suffixes.

@@ -3,7 +3,9 @@ package experiment
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,19 +20,9 @@ import (
 	"hearsay/sim/web"
 )
 
-// write replaces the HTML file and the files of the data directory.
-//
-// It removes all files of the previous report before it writes any. Wherever a full disk or a crash
-// stops it, the files that exist are therefore from a single run. PrepareReport recognizes the
-// directory by its ResultFile, so that file is the last to go and the first to come.
+// write replaces the HTML file and the files of the data directory. If it cannot write one of them,
+// the previous report stays whole, for its plan may be the input of this run.
 func (r *Report) write() error {
-	out := replacer{}
-	for _, path := range previousFiles(r.Path, maxResultFile) {
-		if err := out.remove(path); err != nil {
-			return err
-		}
-	}
-
 	shown, err := r.shown.record()
 	if err != nil {
 		return err
@@ -43,39 +35,40 @@ func (r *Report) write() error {
 	if err != nil {
 		return err
 	}
-	dir := dataDir(r.Path)
-	if err := out.write(filepath.Join(dir, ResultFile), atomicfile.Bytes(data)); err != nil {
+	html, err := web.Report(data)
+	if err != nil {
+		return err
+	}
+	plan, err := shown.plan.Text()
+	if err != nil {
 		return err
 	}
 
-	files := map[string][]byte{filepath.Join(dir, SummaryFile): summary.Table(summary.AllMetrics()).CSV()}
-	html, htmlErr := web.Report(data)
-	if htmlErr == nil {
-		files[r.Path] = html
-	}
-	plan, planErr := shown.plan.Text()
-	if planErr == nil {
-		files[filepath.Join(dir, PlanFile)] = plan
-	}
-	r.planTooLarge = len(plan) > scenario.MaxPlanBytes
+	var out draft
+	defer out.discard()
+	dir := dataDir(r.Path)
+	// PrepareReport recognizes the directory by this file, so it is the last to go and the first to
+	// come.
+	out.add(filepath.Join(dir, ResultFile), atomicfile.Bytes(data))
+	out.add(filepath.Join(dir, PlanFile), atomicfile.Bytes(plan))
+	out.add(filepath.Join(dir, SummaryFile), atomicfile.Bytes(summary.Table(summary.AllMetrics()).CSV()))
 	for _, table := range r.Data.Tables() {
-		files[tablePath(dir, table)] = table.CSV()
+		out.add(tablePath(dir, table), atomicfile.Bytes(table.CSV()))
 	}
 	for i, path := range r.PlotFiles() {
-		files[path] = []byte(r.Data.Plots[i].SVG)
-		files[strings.TrimSuffix(path, ".svg")+".csv"] = []byte(r.Data.Plots[i].CSV)
+		out.add(path, atomicfile.Bytes([]byte(r.Data.Plots[i].SVG)))
+		out.add(strings.TrimSuffix(path, ".svg")+".csv", atomicfile.Bytes([]byte(r.Data.Plots[i].CSV)))
 	}
-	err = errors.Join(htmlErr, planErr)
-	for path, content := range files {
-		err = errors.Join(err, out.write(path, atomicfile.Bytes(content)))
-	}
-
-	// The histories come last, because they are the most likely to fill the disk.
-	err = errors.Join(err, out.write(filepath.Join(dir, HistoryFile), historyLines(shown.history, r.Arrivals)))
+	out.add(filepath.Join(dir, HistoryFile), historyLines(shown.history, r.Arrivals))
 	if shown.application != nil {
-		err = errors.Join(err, out.write(filepath.Join(dir, ApplicationFile), historyLines(shown.application, false)))
+		out.add(filepath.Join(dir, ApplicationFile), historyLines(shown.application, false))
 	}
-	return err
+	out.add(r.Path, atomicfile.Bytes(html))
+	if err := out.replace(previousFiles(r.Path, maxResultFile)); err != nil {
+		return err
+	}
+	r.planTooLarge = len(plan) > scenario.MaxPlanBytes
+	return errors.Join(atomicfile.Sync(dir), atomicfile.Sync(filepath.Dir(r.Path)))
 }
 
 func tablePath(dir string, t *report.Table) string {
@@ -111,33 +104,63 @@ func previousFiles(path string, limit int64) []string {
 	return append(paths, result)
 }
 
-// A replacer removes files and later writes them again. It has the permissions of each removed
-// file, so that a report which its owner has made private stays private.
-type replacer map[string]fs.FileMode
-
-func (r replacer) remove(path string) error {
-	info, err := os.Lstat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	r[path] = info.Mode().Perm()
-	return os.Remove(path)
+// A draft has the files of a new report under temporary names, each beside its final one.
+type draft struct {
+	files []draftFile
+	err   error // of the first file that could not be written
 }
 
-func (r replacer) write(path string, fill func(*os.File) error) error {
-	return atomicfile.WritePublic(path, func(f *os.File) error {
-		info, err := f.Stat()
-		if err != nil {
+type draftFile struct{ temporary, final string }
+
+// add writes the file that will be at path. It gets no permission that the file there lacks, so
+// that a report which its owner has made private stays private.
+func (d *draft) add(path string, fill func(*os.File) error) {
+	if d.err != nil {
+		return
+	}
+	mode := fs.FileMode(0o666)
+	if old, err := os.Lstat(path); err == nil {
+		mode &= old.Mode().Perm()
+	}
+	temporary := filepath.Join(filepath.Dir(path), fmt.Sprint("report.part-", rand.Uint64()))
+	f, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err == nil {
+		d.files = append(d.files, draftFile{temporary: temporary, final: path})
+		err = errors.Join(fill(f), f.Sync(), f.Close())
+	}
+	if err != nil {
+		d.err = fmt.Errorf("%s: %w", path, err)
+	}
+}
+
+// replace removes the previous files, and then gives the new ones their names. Even after a crash,
+// the files with those names are therefore from a single run. If the draft is incomplete, replace
+// changes nothing.
+func (d *draft) replace(previous []string) error {
+	if d.err != nil {
+		return d.err
+	}
+	for _, path := range previous {
+		if info, err := os.Lstat(path); err == nil && info.IsDir() {
+			return fmt.Errorf("%s is a directory; remove it", path)
+		}
+	}
+	for _, path := range previous {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if old, removed := r[path]; removed && info.Mode().Perm()&^old != 0 {
-			if err := f.Chmod(info.Mode().Perm() & old); err != nil {
-				return err
-			}
+	}
+	for _, f := range d.files {
+		if err := os.Rename(f.temporary, f.final); err != nil {
+			return err
 		}
-		return fill(f)
-	})
+	}
+	return nil
+}
+
+// discard removes the files that still have their temporary names.
+func (d *draft) discard() {
+	for _, f := range d.files {
+		_ = os.Remove(f.temporary) // it is gone if replace has succeeded
+	}
 }

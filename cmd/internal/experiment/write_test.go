@@ -2,9 +2,14 @@ package experiment
 
 import (
 	"errors"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"hearsay/node/io/atomicfile"
 )
 
 // writeReport runs a job, and writes its report to path.
@@ -19,22 +24,52 @@ func writeReport(t *testing.T, path string) {
 	}
 }
 
-func TestUnwrittenReportLeavesNoFileOfThePreviousOne(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "r.html")
-	writeReport(t, path)
-	mine := writeFile(t, dataDir(path), "notes.txt", "mine")
+// contents returns the text of each file below dir.
+func contents(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	texts := make(map[string]string)
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		texts[path] = string(text)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return texts
+}
 
-	failure := errors.New("no record")
+func TestUnwrittenReportLeavesThePreviousOneWhole(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "r.html")
+	writeReport(t, path)
+	before := contents(t, dir)
+
+	failure := errors.New("disk full")
 	rep := &Report{Path: path, shown: source{record: func() (*record, error) { return nil, failure }}}
 	if err := rep.write(); !errors.Is(err, failure) {
-		t.Fatalf("write = %v, want %v", err, failure)
+		t.Errorf("write = %v, want %v", err, failure)
 	}
-	pages, _ := filepath.Glob(path) // the patterns are valid
-	data, _ := filepath.Glob(filepath.Join(dataDir(path), "*"))
-	if len(pages) > 0 || len(data) != 1 || data[0] != mine {
-		t.Errorf("the files are %q and %q, want only %s", pages, data, mine)
+	var out draft
+	out.add(filepath.Join(dataDir(path), PlanFile), atomicfile.Bytes([]byte("new")))
+	out.add(path, func(*os.File) error { return failure })
+	if err := out.replace(previousFiles(path, maxResultFile)); !errors.Is(err, failure) {
+		t.Errorf("replace = %v, want %v", err, failure)
 	}
-	writeReport(t, path)
+	out.discard()
+	if after := contents(t, dir); !maps.Equal(after, before) {
+		t.Errorf("the files are %q, want the %d previous ones unchanged", slices.Sorted(maps.Keys(after)), len(before))
+	}
+}
+
+func TestReportCannotGoToStandardOutput(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := PrepareReport("-"); err == nil {
+		t.Error("the name - is accepted")
+	}
 }
 
 func TestPrivateReportStaysPrivate(t *testing.T) {
