@@ -210,7 +210,7 @@ func TestAResumedExportWarnsOfAllItsKeys(t *testing.T) {
 	dir := newDirectory(t)
 	first := `{"key":"a","value":"","metadata":1}`
 	run(t, Directory(dir.partial()), source(t, "n", array(first)))
-	c := Copy{At: Position{"n", "a"}, Wrangler: new(WranglerCheck)}
+	c := Copy{At: Position{title: "n", key: "a"}, Wrangler: new(WranglerCheck)}
 	check(t, c.Run(t.Context(), dir, source(t, "n", array(first, `{"key":"b","value":"","metadata":2}`))))
 	if got := c.Wrangler.Warning(time.Now()); !strings.Contains(got, `2 keys, such as "a"`) {
 		t.Errorf("the warning is %q, want one about both keys", got)

@@ -11,7 +11,7 @@ import (
 
 func TestAnExportResumesBeforeAFileThatItHadOnlyCreated(t *testing.T) {
 	from := slices.Concat(source(t, "a", numbered(1)), source(t, "b", numbered(2)))
-	for finished, at := range []Position{{}, {"a", "k/ 0000"}} {
+	for finished, at := range []Position{{}, {title: "a", key: "k/ 0000"}} {
 		dir := newDirectory(t)
 		run(t, Directory(dir.partial()), from[:finished])
 		check(t, os.WriteFile(dir.file(from[finished].Title), nil, 0o600))
@@ -35,7 +35,7 @@ func TestAnExportOffersNoPositionThatCannotWork(t *testing.T) {
 }
 
 func TestAShellLeavesAPositionAlone(t *testing.T) {
-	want := Position{"~", "~ $a:*'/é"}
+	want := Position{title: "~", key: "~ $a:*'/é"}
 	text := want.String()
 	var got Position
 	if err := got.Set(text); err != nil || got != want || strings.ContainsAny(text, "~ $:*'") {
@@ -64,4 +64,33 @@ func TestTwoFilesWithOneTitleAreRefused(t *testing.T) {
 	check(t, os.WriteFile(filepath.Join(dir, "%61.json"), []byte("[]"), 0o600))
 	_, err := open(dir, "")
 	wantError(t, err, `both have the title "a"`)
+}
+
+func TestAnExportWithADamagedFileMustStartAgain(t *testing.T) {
+	from := slices.Concat(source(t, "a", numbered(9)), source(t, "b", numbered(1)))
+	dir := newDirectory(t)
+	c := run(t, Directory(dir.partial()), from)
+	check(t, os.Truncate(dir.file("a"), 50))
+	c.Wrangler = new(WranglerCheck)
+	err := c.Run(t.Context(), dir, from)
+	wantError(t, err, ErrNoResume.Error())
+	wantError(t, err, "remove "+dir.partial())
+}
+
+func TestAnImportNamesWhatItPassesOver(t *testing.T) {
+	dir := filepath.Dir(file(t, "ok.json", "[]"))
+	check(t, os.Mkdir(filepath.Join(dir, "sub"), 0o700))
+	for _, name := range []string{"z.json.gz", "y.json.txt", "sub/x.json", ".DS_Store", "._ok.json"} {
+		check(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	}
+	var log strings.Builder
+	from := must((&Path{Name: dir, Log: &log}).Open())
+	if got := run(t, newDirectory(t), from).Namespaces; !slices.Equal(got, []string{"ok"}) {
+		t.Errorf("the import has the namespaces %q, want only ok", got)
+	}
+	for name, want := range map[string]bool{"z.json.gz": true, "y.json.txt": true, "sub": true, ".DS_Store": false, "._ok.json": false} {
+		if strings.Contains(log.String(), filepath.Join(dir, name)) != want {
+			t.Errorf("want %s named: %t, in:\n%s", name, want, &log)
+		}
+	}
 }

@@ -48,7 +48,7 @@ func (r *reader) key() (string, error) {
 
 func (r *reader) listedKey() (p pair, err error) {
 	hasName := false
-	err = r.object(func(field string) (err error) {
+	err = r.item(func(field string) (err error) {
 		switch field {
 		case "name":
 			p.Key, err = r.key()
@@ -190,21 +190,32 @@ func (r *reader) optionalValue() ([]byte, error) {
 	return r.text("the value")
 }
 
-// fields reads the fields of a pair. It rejects unknown ones, because ignoring a misspelled
-// expiration would keep the key forever.
-func (r *reader) fields(p *pair) error {
-	var isBase64 bool
+// item is like object, but refuses a second field with the same name, which would replace the
+// first. It ignores repeats of a name that no format has.
+func (r *reader) item(member func(field string) error) error {
 	seen := make([]string, 0, 4)
-	err := r.object(func(field string) (err error) {
+	return r.object(func(field string) error {
 		if slices.Contains(seen, field) {
 			return r.errorf("this item has a second %q; put }, { between two items", field)
 		}
-		seen = append(seen, field)
+		if field == "name" || slices.Contains(pairFields, field) {
+			seen = append(seen, field)
+		}
+		return member(field)
+	})
+}
+
+// fields reads the fields of a pair. It rejects unknown ones, because ignoring a misspelled
+// expiration would keep the key forever.
+func (r *reader) fields(p *pair) error {
+	var isBase64, hasValue bool
+	err := r.item(func(field string) (err error) {
 		switch field {
 		case "key":
 			p.Key, err = r.key()
 		case "value":
 			p.Value, err = r.optionalValue()
+			hasValue = true
 		case "base64":
 			isBase64, err = r.flag("base64")
 		case "expiration":
@@ -218,7 +229,7 @@ func (r *reader) fields(p *pair) error {
 		}
 		return err
 	})
-	if err == nil && !slices.Contains(seen, "value") {
+	if err == nil && !hasValue {
 		return r.errorf(`this item has no "value"`)
 	}
 	if err != nil || !isBase64 || p.Value == nil {

@@ -363,7 +363,7 @@ func TestExpiringKeysAreLeftOut(t *testing.T) {
 	wantFiles(t, export(t, a), array(stays))
 
 	dir := newDirectory(t)
-	if c := run(t, dir, source(t, "n", array(stays, soon))); c.Expired != 1 || c.At != (Position{"n", "c"}) {
+	if c := run(t, dir, source(t, "n", array(stays, soon))); c.Expired != 1 || c.At != (Position{title: "n", key: "c"}) {
 		t.Errorf("an export gives %+v, want 1 expired key, and the position of the last one in its file", c)
 	}
 	wantFiles(t, dir, array(stays))
@@ -443,11 +443,11 @@ func TestPositionMustFit(t *testing.T) {
 		to Destination
 		at Position
 	}{
-		"another source":  {filled, Position{"other", "a"}},
-		"another file":    {filled, Position{"n", "other"}},
-		"a new cluster":   {newAccount(t), Position{"n", "a"}},
-		"a new directory": {newDirectory(t), Position{"n", "a"}},
-		"a torn file":     {torn, Position{"n", "a"}},
+		"another source":  {filled, Position{title: "other", key: "a"}},
+		"another file":    {filled, Position{title: "n", key: "other"}},
+		"a new cluster":   {newAccount(t), Position{title: "n", key: "a"}},
+		"a new directory": {newDirectory(t), Position{title: "n", key: "a"}},
+		"a torn file":     {torn, Position{title: "n", key: "a"}},
 	} {
 		if err := (&Copy{At: tt.at}).Run(t.Context(), tt.to, from); !errors.Is(err, ErrNoResume) {
 			t.Errorf("%s: got %v, want ErrNoResume", name, err)
@@ -455,18 +455,71 @@ func TestPositionMustFit(t *testing.T) {
 	}
 }
 
+func TestAnAccountMustHaveWhatAPositionSkips(t *testing.T) {
+	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`))
+	a := newAccount(t)
+	run(t, a, source(t, "n", `{"a":"1"}`))
+	resume := func(from []Source, key string) error {
+		return (&Copy{At: Position{title: "n", key: key}}).Run(t.Context(), a, from)
+	}
+	wantError(t, resume(from, "a"), `cannot resume: the destination has no namespace "m"`)
+	wantError(t, resume(from[1:], "b"), `cannot resume: the namespace "n" at the destination has no key "b"`)
+	check(t, resume(from[1:], "a"))
+	wantError(t, resume(must(a.Sources(t.Context())), "zzz"), `has no key "zzz"`)
+}
+
+func TestAPositionWorksAfterItsKeyHasExpired(t *testing.T) {
+	for _, field := range []string{`"expiration":4000000000`, `"expiration_ttl":60`} {
+		const first, expired = `{"key":"a","value":"v"}`, `{"key":"c","value":"v","expiration":1}`
+		a := newAccount(t)
+		from := source(t, "n", array(first, `{"key":"b","value":"v",`+field+`}`, expired))
+		interrupted := run(t, a, from)
+
+		withoutKey := newAccount(t)
+		run(t, withoutKey, source(t, "n", array(first)))
+		for to, keys := range map[*Account]int{a.Account: 0, withoutKey.Account: 2} {
+			var c Copy
+			check(t, c.At.Set(interrupted.At.String()))
+			if err := c.Run(t.Context(), to, from); err != nil || c.Keys != keys {
+				t.Errorf("from %s: copied %d keys, %v; want %d", &interrupted.At, c.Keys, err, keys)
+			}
+		}
+	}
+}
+
+func TestAPositionWorksWithATokenThatCannotRead(t *testing.T) {
+	a := newAccount(t)
+	from := source(t, "n", numbered(2))
+	c := run(t, a, from)
+	forbidden := accountOf(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	check(t, c.Run(t.Context(), spoiled(a, 2, forbidden.do), from)) // the first request lists the namespaces
+}
+
+func TestAPositionWithAnUnknownSuffixIsRefused(t *testing.T) {
+	for _, text := range []string{"n/k:gap", "n/k:", "n/k:exp", "n/k:expires:g"} {
+		wantError(t, new(Position).Set(text), "unknown suffix")
+	}
+}
+
+func TestAListedKeyHasOneName(t *testing.T) {
+	_, err := (&File{name: file(t, "keys.json", `[{"name":"a","name":"b"}]`)}).Keys().Check()
+	wantError(t, err, `a second "name"`)
+}
+
 // An export that was interrupted at n/b refuses to resume from any other position, and names the
 // right one.
 func TestExportKnowsItsPosition(t *testing.T) {
 	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
-	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
+	for _, at := range []Position{
+		{}, {title: "m", key: "a"}, {title: "n"}, {title: "n", key: "a"}, {title: "n", key: "c"}, {title: "o"},
+	} {
 		dir := newDirectory(t)
 		run(t, Directory(dir.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
 		c := Copy{At: at}
 		if err := c.Run(t.Context(), dir, from); err == nil || errors.Is(err, ErrNoResume) {
 			t.Fatalf("from %s: got %v, want an error after which the export can resume", &at, err)
 		}
-		if c.At != (Position{"n", "b"}) {
+		if c.At != (Position{title: "n", key: "b"}) {
 			t.Fatalf("from %s: the position is corrected to %s, want n/b", &at, &c.At)
 		}
 		check(t, c.Run(t.Context(), dir, from))

@@ -14,14 +14,14 @@ func TestBlobs(t *testing.T) {
 	check(t, os.CopyFS(dir, fstest.MapFS{"n/blobs/aa": {Data: []byte("v")}, "n/blobs/bb": {Data: []byte{0xff}}}))
 	entries := []entry{{pair{Key: "a"}, "aa"}, {pair{Key: "b"}, "bb"}, {pair{Key: "lost"}, "cc"}}
 	a := newAccount(t)
-	run(t, a, source(t, "n", "[]"))
+	run(t, a, source(t, "n", `{"a":"old"}`))
 
 	// The file of the last key is missing.
 	wantError(t, new(Copy).Run(t.Context(), a, []Source{blobSource(dir, "n", entries)}), "nothing was written")
 
 	// Without that key, a copy that resumes after a writes only b.
-	check(t, (&Copy{At: Position{"n", "a"}}).Run(t.Context(), a, []Source{blobSource(dir, "n", entries[:2])}))
-	wantFiles(t, export(t, a), array(`{"key":"b","value":"/w==","base64":true}`))
+	check(t, (&Copy{At: Position{title: "n", key: "a"}}).Run(t.Context(), a, []Source{blobSource(dir, "n", entries[:2])}))
+	wantFiles(t, export(t, a), array(`{"key":"a","value":"old"}`, `{"key":"b","value":"/w==","base64":true}`))
 }
 
 // The state may come from an untrusted repository, so a symbolic link must not expose other files.

@@ -46,10 +46,15 @@ func (p *Path) Open() ([]Source, error) {
 }
 
 func (p *Path) openDirectory() (sources []Source, err error) {
-	names, err := fs.Glob(os.DirFS(p.Name), "*.[jJ][sS][oO][nN]")
+	entries, err := os.ReadDir(p.Name)
 	nameByTitle := make(map[string]string)
-	for _, name := range names {
+	for _, entry := range entries {
+		name := entry.Name()
 		path := filepath.Join(p.Name, name)
+		if !strings.EqualFold(filepath.Ext(name), ".json") {
+			p.passOver(entry)
+			continue
+		}
 		if isAppleDouble(path) {
 			continue
 		}
@@ -65,11 +70,24 @@ func (p *Path) openDirectory() (sources []Source, err error) {
 	return sources, err
 }
 
+// passOver warns that an entry of the directory is not imported, unless it is hidden.
+func (p *Path) passOver(entry fs.DirEntry) {
+	if strings.HasPrefix(entry.Name(), ".") {
+		return
+	}
+	reason := "its name does not end in .json"
+	if entry.IsDir() {
+		reason = "it is a directory; import it by itself"
+	}
+	fmt.Fprintf(p.Log, "warning: passed over %s, because %s\n", filepath.Join(p.Name, entry.Name()), reason)
+}
+
 // isAppleDouble reports whether macOS keeps the attributes of another file at path. The name does
 // not suffice, because a title may begin with "._" too.
 func isAppleDouble(path string) bool {
 	const magic = "\x00\x05\x16\x07"
-	if !strings.HasPrefix(filepath.Base(path), "._") {
+	other, ok := strings.CutPrefix(filepath.Base(path), "._")
+	if !ok {
 		return false
 	}
 	f, err := bounded.OpenRegular(path)
@@ -79,6 +97,10 @@ func isAppleDouble(path string) bool {
 	defer f.Close()
 	start := make([]byte, len(magic))
 	_, err = io.ReadFull(f, start)
+	if errors.Is(err, io.EOF) { // an empty one counts only beside the file that it belongs to
+		_, err := os.Stat(filepath.Join(filepath.Dir(path), other))
+		return err == nil
+	}
 	return err == nil && string(start) == magic
 }
 
