@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -137,10 +138,53 @@ func TestResumedExportRemembersItsGaps(t *testing.T) {
 	_, position, _ := strings.Cut(r.stderr, "--resume ")
 	position, _, _ = strings.Cut(position, "\n")
 	recovered.Store(true)
-	if r := hearsay(t, "kv", "export", "dump", "--resume", position); !r.exited(exitFailed, "from before --resume") {
+	if r := hearsay(t, "kv", "export", "dump", "--resume", position); !r.exited(exitFailed, "export again without --resume") {
 		t.Errorf("resumed at %s: got %+v, want a failure", position, r)
 	}
 	checkContains(t, readFile(t, "dump/notes.json"), "[")
+}
+
+func TestOnlyACurrentNodeSaysThatANamespaceDoesNotExist(t *testing.T) {
+	for staleness, want := range map[string]struct {
+		code    int
+		message string
+	}{
+		"0":       {exitNotFound, `no namespace "fresh"`},
+		"unknown": {exitFailed, "cannot confirm that it has every earlier write"},
+	} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Hearsay-Staleness", staleness)
+			fmt.Fprint(w, `{"success": true, "result": [{"id": "1", "title": "notes"}]}`)
+		}))
+		defer node.Close()
+		r := hearsay(t, "kv", "export", t.TempDir()+"/dump", "-n", "fresh", "--api", node.URL)
+		if !r.exited(want.code, want.message) {
+			t.Errorf("with the staleness %s: got %+v, want %+v", staleness, r, want)
+		}
+		checkLacks(t, r.stderr, "--as")
+	}
+}
+
+func TestInterruptedCopyExitsWith130(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, args := range []string{"export dump", "import - --as notes"} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, "/namespaces") {
+				interrupt()
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			fmt.Fprint(w, `{"success": true, "result": [{"id": "1", "title": "notes"}]}`)
+		}))
+		defer node.Close()
+		var out strings.Builder
+		code := run(ctx, strings.Fields("kv "+args+" --api "+node.URL), strings.NewReader(`{"k": "v"}`), &out, &out)
+		if code != exitInterrupted || !strings.Contains(out.String(), "--resume notes/") {
+			t.Errorf("%s: exit code %d, want 130 and a position:\n%s", args, code, &out)
+		}
+	}
 }
 
 func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {

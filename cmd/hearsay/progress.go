@@ -27,14 +27,17 @@ type progress struct {
 	total int64
 	done  int64
 
-	bar  *progressbar.ProgressBar // nil unless standard error is a terminal
-	out  io.Writer
-	tick func(format string, args ...any)
+	bar *progressbar.ProgressBar // nil unless standard error is a terminal
+	out io.Writer
+
+	// Without a bar, these describe the latest line.
+	printedAt  time.Time // the start, until there is one
+	unfinished bool      // it shows less than the total
 }
 
 // newProgress starts a progress display. The caller must close it before printing anything else.
 func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
-	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
+	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), printedAt: time.Now()}
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
 		var throttle time.Duration // only these advance often enough to need throttling
 		if unit == "bytes" || unit == "runs" {
@@ -69,21 +72,34 @@ func (p *progress) set(done int64, detail string) {
 		_ = p.bar.Set64(done) // a broken display must not fail the command
 		return
 	}
-	total := p.total
-	unit := p.unit
-	if unit == "seconds" { // the caller reports once a second, so p.tick would drop some lines
-		fmt.Fprintf(p.out, "%s: %d of %d %s%s\n", p.label, done, total, unit, detail)
-		return
+	// A caller that counts seconds reports once a second, so the limit would drop some of its lines.
+	if p.unit == "seconds" || time.Since(p.printedAt) >= time.Second {
+		p.printLine(detail)
 	}
+}
+
+func (p *progress) printLine(detail string) {
+	p.printedAt = time.Now()
+	p.unfinished = p.done < p.total
+	done, total, unit := p.done, p.total, p.unit
 	if unit == "bytes" {
 		done /= mebibyte
 		total /= mebibyte
 		unit = "MiB"
 	}
 	if p.total == unknownTotal {
-		p.tick("%s: %d %s%s", p.label, done, unit, detail)
+		fmt.Fprintf(p.out, "%s: %d %s%s\n", p.label, done, unit, detail)
 	} else {
-		p.tick("%s: %d of %d %s%s", p.label, done, total, unit, detail)
+		fmt.Fprintf(p.out, "%s: %d of %d %s%s\n", p.label, done, total, unit, detail)
+	}
+}
+
+// finish prints the full count if the latest line shows less. A command that prints no result would
+// otherwise seem to have stopped there.
+func (p *progress) finish() {
+	if p.unfinished {
+		p.done = p.total
+		p.printLine("")
 	}
 }
 

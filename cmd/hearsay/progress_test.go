@@ -30,3 +30,21 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		}
 	})
 }
+
+func TestProgressThatWasShownEndsWithTheFullCount(t *testing.T) {
+	for pause, want := range map[time.Duration]string{0: "", time.Second: "put: 1000 of 1504 keys\nput: 1504 of 1504 keys\n"} {
+		bubble.Test(t, func(t *testing.T) {
+			var stderr strings.Builder
+			cmd := new(cobra.Command)
+			cmd.SetErr(&stderr)
+			p := newProgress(cmd, "put", 1504, "keys")
+			<-time.After(pause) // in virtual time
+			p.set(1000, "")
+			p.set(1504, "")
+			p.finish()
+			if got := stderr.String(); got != want {
+				t.Errorf("standard error is %q, want %q", got, want)
+			}
+		})
+	}
+}
