@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -106,31 +105,21 @@ func previousFiles(path string, limit int64) []string {
 
 // A draft has the files of a new report under temporary names, each beside its final one.
 type draft struct {
-	files []draftFile
+	files []atomicfile.Draft
 	err   error // of the first file that could not be written
 }
 
-type draftFile struct{ temporary, final string }
-
-// add writes the file that will be at path. It gets no permission that the file there lacks, so
-// that a report which its owner has made private stays private.
+// add writes the file that will be at path.
 func (d *draft) add(path string, fill func(*os.File) error) {
 	if d.err != nil {
 		return
 	}
-	mode := fs.FileMode(0o666)
-	if old, err := os.Lstat(path); err == nil {
-		mode &= old.Mode().Perm()
-	}
-	temporary := filepath.Join(filepath.Dir(path), fmt.Sprint("report.part-", rand.Uint64()))
-	f, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err == nil {
-		d.files = append(d.files, draftFile{temporary: temporary, final: path})
-		err = errors.Join(fill(f), f.Sync(), f.Close())
-	}
+	f, err := atomicfile.DraftPublic(path, fill)
 	if err != nil {
 		d.err = fmt.Errorf("%s: %w", path, err)
+		return
 	}
+	d.files = append(d.files, f)
 }
 
 // replace removes the previous files, and then gives the new ones their names. Even after a crash,
@@ -151,7 +140,7 @@ func (d *draft) replace(previous []string) error {
 		}
 	}
 	for _, f := range d.files {
-		if err := os.Rename(f.temporary, f.final); err != nil {
+		if err := f.Commit(); err != nil {
 			return err
 		}
 	}
@@ -161,6 +150,6 @@ func (d *draft) replace(previous []string) error {
 // discard removes the files that still have their temporary names.
 func (d *draft) discard() {
 	for _, f := range d.files {
-		_ = os.Remove(f.temporary) // it is gone if replace has succeeded
+		_ = f.Discard() // it is gone if replace has succeeded
 	}
 }

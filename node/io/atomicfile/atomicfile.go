@@ -23,11 +23,15 @@ func Write(path string, fill func(*os.File) error) error { return write(path, 0o
 // WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0666,
 // less the umask and the permissions that the old file lacked.
 func WritePublic(path string, fill func(*os.File) error) error {
+	return write(path, publicMode(path), fill)
+}
+
+func publicMode(path string) fs.FileMode {
 	mode := fs.FileMode(0o666)
 	if old, err := os.Lstat(path); err == nil {
 		mode &= old.Mode().Perm()
 	}
-	return write(path, mode, fill)
+	return mode
 }
 
 // Bytes returns a function for Write or WritePublic that fills the file with content.
@@ -39,24 +43,46 @@ func Bytes(content []byte) func(*os.File) error {
 }
 
 func write(path string, mode fs.FileMode, fill func(*os.File) error) error {
-	part := fmt.Sprintf("%s.part-%d", path, rand.Uint64())
-	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
+	d, err := prepare(path, mode, fill)
 	if err != nil {
 		return err
+	}
+	if err := d.Commit(); err != nil {
+		return errors.Join(err, d.Discard())
+	}
+	return Sync(filepath.Dir(path))
+}
+
+// A Draft is a complete file that still has its temporary name.
+type Draft struct{ part, path string }
+
+// DraftPublic is the first half of WritePublic, for a caller that replaces several files only if it
+// can write them all.
+func DraftPublic(path string, fill func(*os.File) error) (Draft, error) {
+	return prepare(path, publicMode(path), fill)
+}
+
+func prepare(path string, mode fs.FileMode, fill func(*os.File) error) (Draft, error) {
+	d := Draft{part: fmt.Sprintf("%s.part-%d", path, rand.Uint64()), path: path}
+	f, err := os.OpenFile(d.part, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return Draft{}, err
 	}
 	err = fill(f)
 	if err == nil {
 		err = f.Sync()
 	}
-	err = errors.Join(err, f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return Draft{}, errors.Join(err, d.Discard())
 	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return Sync(filepath.Dir(path))
+	return d, nil
 }
+
+// Commit gives the file its final name, which is durable after a Sync of its directory.
+func (d Draft) Commit() error { return os.Rename(d.part, d.path) }
+
+// Discard removes the file, unless it was committed.
+func (d Draft) Discard() error { return os.Remove(d.part) }
 
 // KeepOwner gives f the owner and the group of the file that it will replace.
 func KeepOwner(f *os.File, old fs.FileInfo) error {

@@ -102,12 +102,15 @@ func TestReportIsWrittenAfterOneThatFailed(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A few blocks are enough for the small files of a report, but not for its result.
-	for _, tt := range []struct{ blocks, want string }{{"2", "write the report"}, {"unlimited", "Report: "}} {
+	for _, tt := range []struct {
+		blocks, want string
+		code         int
+	}{{"2", "write the report", 1}, {"unlimited", "Report: ", 0}} {
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", `ulimit -f $1; exec "$0" sim run x.yaml --report x.html`, program(t), tt.blocks)
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Errorf("with %s blocks, the run ended with %v, want its verdict", tt.blocks, err)
+		if cmd.ProcessState.ExitCode() != tt.code {
+			t.Errorf("with %s blocks, the run ended with %v, want the exit code %d", tt.blocks, err, tt.code)
 		}
 		wantText(t, string(out), tt.want)
 	}
