@@ -11,8 +11,8 @@ import (
 // A Timestamp is a 96-bit value of a hybrid logical clock (Kulkarni et al., "Logical Physical
 // Clocks", 2014). The zero Timestamp sorts before all others.
 type Timestamp struct {
-	// Wall is the physical part, in nanoseconds since the Unix epoch. It is never negative.
-	Wall int64
+	// Wall is the physical part, which comes from the cluster time. It is never negative.
+	Wall Time
 	// Logical orders timestamps with the same Wall.
 	Logical uint32
 }
@@ -76,7 +76,7 @@ func (t Timestamp) String() string { return string(t.Append(make([]byte, 0, text
 
 // Append appends t to b in the format of String.
 func (t Timestamp) Append(b []byte) []byte {
-	b = appendPadded(b, t.Wall, wallDigits)
+	b = appendPadded(b, int64(t.Wall), wallDigits)
 	b = append(b, '.')
 	return appendPadded(b, int64(t.Logical), logicalDigits)
 }
@@ -102,5 +102,5 @@ func ParseTimestamp(s string) (Timestamp, error) {
 	if wallErr != nil || logicalErr != nil || len(wallText) != wallDigits || len(logicalText) != logicalDigits {
 		return Timestamp{}, fmt.Errorf("%w: %q", ErrTimestamp, s)
 	}
-	return Timestamp{Wall: int64(wall), Logical: uint32(logical)}, nil
+	return Timestamp{Wall: Time(wall), Logical: uint32(logical)}, nil
 }

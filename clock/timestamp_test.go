@@ -12,7 +12,7 @@ import (
 )
 
 var timestamps = rapid.Custom(func(t *rapid.T) clock.Timestamp {
-	return at(rapid.Int64Range(0, math.MaxInt64).Draw(t, "wall"), rapid.Uint32().Draw(t, "logical"))
+	return at(clock.Time(rapid.Int64Range(0, math.MaxInt64).Draw(t, "wall")), rapid.Uint32().Draw(t, "logical"))
 })
 
 func TestTimestampOrder(t *testing.T) {

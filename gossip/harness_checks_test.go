@@ -3,6 +3,7 @@ package gossip_test
 import (
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/store"
 )
@@ -24,10 +25,10 @@ func (n *net) checkCoveredByAll(origin store.Origin, seq uint64) {
 }
 
 // lag returns how far the resolved timestamp of s is behind the current time.
-func (n *net) lag(s *site) time.Duration { return time.Duration(n.now.Wall - s.Resolved().Wall) }
+func (n *net) lag(s *site) time.Duration { return clock.TimeOf(n.now.Wall).Sub(s.Resolved().Wall) }
 
 // stableAge returns how far the stable timestamp of s is behind the current time.
-func (n *net) stableAge(s *site) time.Duration { return time.Duration(n.now.Wall - s.Stable().Wall) }
+func (n *net) stableAge(s *site) time.Duration { return clock.TimeOf(n.now.Wall).Sub(s.Stable().Wall) }
 
 // checkResolved fails the test if a site's resolved timestamp passes a write that the site lacks.
 func (n *net) checkResolved() {

@@ -59,7 +59,7 @@ func (n *net) form(names ...string) {
 	n.t.Helper()
 	n.meet(names...)
 	var members []membership.Member
-	since := clock.Timestamp{Wall: n.now.Wall}
+	since := clock.Timestamp{Wall: clock.TimeOf(n.now.Wall)}
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		id := store.NodeID(name)
 		members = append(members, membership.Member{Node: id, Region: regionOf(id), Since: since})

@@ -15,7 +15,7 @@ func joinRequest(id store.NodeID, wall int64) *gossip.MembershipMessage {
 	return &gossip.MembershipMessage{Message: membership.Message{
 		Step:      membership.JoinRequest,
 		Newcomer:  membership.Member{Node: id, Region: regionOf(id)},
-		Timestamp: clock.Timestamp{Wall: wall},
+		Timestamp: clock.Timestamp{Wall: clock.Time(wall)},
 	}}
 }
 
@@ -76,4 +76,33 @@ func TestMemberAsksANewcomerForItsClock(t *testing.T) {
 	}
 	n.deliver("a2", "a1", joinRequest("a2", startWall-int64(time.Minute)))
 	n.until("the newcomer is admitted", func() bool { return len(n.sites[0].Membership().Epoch().Members) == 2 })
+}
+
+// A new node is not admitted if its clock is far from the proposer's. A lead is no obstacle.
+func TestNodeWithAnotherTimeIsNotAdmitted(t *testing.T) {
+	tests := []struct {
+		name         string
+		apart        time.Duration // lead of the new node's clock over the proposer's
+		stampedAhead time.Duration // lead of the proposer's timestamps over its clock
+		want         int           // the number of members
+	}{
+		{"both clocks are correct", 0, 0, 2},
+		{"the clocks differ within the limit", 900 * time.Millisecond, 0, 2},
+		{"the new node's clock is ahead", time.Minute, 0, 1},
+		{"the proposer's clock is ahead", -time.Minute, 0, 1},
+		{"the proposer's timestamps are ahead", 0, time.Minute, 2},
+	}
+	for _, tt := range tests {
+		n := newUnclustered(t, gossip.DefaultConfig(), "a1")
+		a := n.sites[0]
+		a.Membership().Bootstrap()
+		a.replica.last = max(a.replica.last, clock.TimeOf(n.now.Wall).Add(tt.stampedAhead))
+		n.run(time.Second)
+		n.lose = n.misreportClock("a2", tt.apart)
+		n.join("a2")
+		n.run(20 * time.Second)
+		if got := len(a.Membership().Epoch().Members); got != tt.want {
+			t.Errorf("%s: %d members, want %d", tt.name, got, tt.want)
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/store"
@@ -75,7 +76,7 @@ func TestNoVouchingBeforeCloneCheck(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a, b := n.sites[0], n.sites[1]
 	n.run(2 * time.Second)
-	acked := func() int64 { return memberProgress(t, b, a.peer.ID).AckedThrough.Wall }
+	acked := func() clock.Time { return memberProgress(t, b, a.peer.ID).AckedThrough.Wall }
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return isStatus(m) && to == a.peer.ID }
 	n.restart(a)
 	before := acked()

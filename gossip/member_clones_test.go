@@ -124,7 +124,7 @@ func TestOldDiskIsDetected(t *testing.T) {
 				}
 				return to == a.peer.ID
 			}
-			a.replica.last -= tt.back
+			a.replica.last -= clock.Time(tt.back)
 			n.restart(a)
 			n.settle()
 			if len(statuses) == 0 {
@@ -175,9 +175,9 @@ func TestNoPromiseBeforeCloneCheck(t *testing.T) {
 	}
 }
 
-// A fenced member restarts, and misses the first full statuses of the only other member. It must
-// ask again, because it votes only after such a status, and its removal needs its vote.
-func TestFencedMemberRepeatsItsCloneCheck(t *testing.T) {
+// A member restarts, and misses the first full statuses of the only other member. It must ask
+// again, because it votes only after such a status, and an admission needs its vote.
+func TestRestartedMemberRepeatsItsCloneCheck(t *testing.T) {
 	n := newCluster(t, "a1", "a2")
 	a, other := n.sites[0], n.sites[1]
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
@@ -185,10 +185,10 @@ func TestFencedMemberRepeatsItsCloneCheck(t *testing.T) {
 		return ok && status.Full && to == a.peer.ID
 	}
 	n.restart(a)
-	a.SetFenced(true)
 	n.run(4 * time.Second) // a regular status brings the wall clock, so nothing else calls for a full one
 	n.lose = nil
-	n.until("the fenced member is removed", func() bool { return len(other.Membership().Epoch().Members) == 1 })
+	n.join("a3")
+	n.until("the newcomer is admitted", func() bool { return len(other.Membership().Epoch().Members) == 3 })
 }
 
 // The only grantor of a region is removed and then restarts, perhaps on an old disk. No member

@@ -16,7 +16,6 @@ type leaseOwner struct {
 }
 
 func (o *leaseOwner) Epoch() *membership.Epoch      { return &o.epoch }
-func (o *leaseOwner) WasFenced() bool               { return false }
 func (o *leaseOwner) AckedThrough() clock.Timestamp { return o.resolved }
 func (o *leaseOwner) EverResolved() clock.Timestamp { return o.resolved }
 
@@ -37,7 +36,7 @@ func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
 		progress:   owner,
 	}
 	random := rand.New(rand.NewPCG(1, 0))
-	timestamp := func() clock.Timestamp { return clock.Timestamp{Wall: random.Int64N(4)} }
+	timestamp := func() clock.Timestamp { return clock.Timestamp{Wall: clock.Time(random.Int64N(4))} }
 	for step := range 500 {
 		switch random.IntN(3) {
 		case 0:

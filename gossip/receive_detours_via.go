@@ -91,7 +91,7 @@ func (ds *detours) remoteGroups(now time.Duration, l *lag, t *try) [][]*peer {
 }
 
 // nearestWithOldest returns one of the candidates that have the oldest missing write of l, or nil.
-// It omits those whose entries are from the future; see gaps.Pause.
+// It omits those that have failed as a detour lately.
 func (ds *detours) nearestWithOldest(now time.Duration, l *lag, t *try, candidates []*peer) *peer {
 	holders := peersWhere(candidates, func(p *peer) bool { return now >= p.avoidUntil && ds.hasOldest(l, p) })
 	return ds.preferVia(t, holders, l.origin)

@@ -107,50 +107,6 @@ func TestLostPageDoesNotCountInNextScan(t *testing.T) {
 	}
 }
 
-// A fenced member gives a snapshot only if no other member has the data.
-func TestFencedMemberIsTheLastDonor(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
-		fenced []store.NodeID
-		donor  store.NodeID
-	}{
-		{"the nearest is fenced", []store.NodeID{"b2"}, "a1"},
-		{"both are fenced", []store.NodeID{"a1", "b2"}, "b2"},
-	} {
-		n := newCollected(t, gcConfig(), 50, "a1", "b2")
-		for _, id := range tt.fenced {
-			n.site(id).SetFenced(true)
-		}
-		c := n.join("b3")
-		n.until("the snapshot is installed", c.hasSnapshot)
-		if _, from := n.pages("b3"); from[len(from)-1] != tt.donor {
-			t.Errorf("%s: the snapshot came from %s, want %s", tt.name, from[len(from)-1], tt.donor)
-		}
-	}
-}
-
-// An entry with a timestamp far in the future blocks a snapshot until its key is overwritten or the
-// local clock is corrected.
-func TestSnapshotRetriesFutureEntries(t *testing.T) {
-	n := newCollected(t, gcConfig(), 500, "a1", "b1", "b2")
-	a, b := n.sites[0], n.sites[1]
-	ahead := n.write(b, "ahead", 10)
-	n.settle()
-	c := n.join("b3")
-	c.replica.ahead = ahead
-	n.run(10 * time.Second)
-	if !c.NeedsSnapshot() {
-		t.Fatal("the new member has a snapshot without the key that is ahead")
-	}
-	if pages, _ := n.pages("b3"); len(pages) > 200 {
-		t.Errorf("the new member got %d pages in the meantime, want each page about once a second", len(pages))
-	}
-	n.write(b, "ahead", 10)
-	n.until("the snapshot is installed", c.hasSnapshot)
-	n.run(3 * n.cfg.GCMinAge)
-	n.checkEqual(c, a)
-}
-
 // A node that needs a snapshot may hold entries that were deleted since. It serves none of them.
 func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 	n := newCluster(t, "a1", "b1")
@@ -320,7 +276,7 @@ func TestNodeNeedingSnapshotSleeps(t *testing.T) {
 		n.write(a, "crosses", 10)
 		n.settle()
 	}
-	stable := clock.Timestamp{Wall: n.now.Wall + int64(time.Second)}
+	stable := clock.Timestamp{Wall: clock.TimeOf(n.now.Wall).Add(time.Second)}
 	n.deliver("b1", "a1", &gossip.Status{Facts: gossip.Facts{Resolved: stable, Stable: stable}})
 	if !a.NeedsSnapshot() {
 		t.Fatal("a node whose resolved timestamp is below the stable one needs no snapshot")
@@ -479,7 +435,7 @@ func TestSnapshotFetchesFromItsDonor(t *testing.T) {
 	value := n.writeLarge(a, "large", 3)
 	n.run(3 * time.Second)
 	ahead := *value
-	start := clock.Timestamp{Wall: n.now.Wall + int64(time.Hour)}
+	start := clock.Timestamp{Wall: clock.TimeOf(n.now.Wall).Add(time.Hour)}
 	ahead.Version.Origin = store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: start}}
 	for _, s := range n.sites {
 		s.replica.entries[value.Key] = &ahead

@@ -10,7 +10,7 @@ import (
 func TestRumorTableAtItsLimit(t *testing.T) {
 	var table rumorTable
 	add := func(n int) bool {
-		rows := []BatchRow{{Timestamp: clock.Timestamp{Wall: int64(n)}}}
+		rows := []BatchRow{{Timestamp: clock.Timestamp{Wall: clock.Time(n)}}}
 		batch := &LogBatch{Origin: store.Origin{Node: "a1"}, From: uint64(n), Rows: rows}
 		return table.Add(rumorOf(batch), batch)
 	}

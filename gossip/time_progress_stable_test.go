@@ -18,7 +18,7 @@ func TestStableAdvancesInGCSteps(t *testing.T) {
 			if age := n.stableAge(s); age < n.cfg.GCMinAge || age > n.cfg.GCMinAge+n.cfg.GCStep+3*n.cfg.StatusInterval {
 				t.Fatalf("Stable of %s is %v old, want little more than %v", s.peer.ID, age, n.cfg.GCMinAge)
 			}
-			if stable := s.Stable(); stable.Wall%int64(n.cfg.GCStep) != 0 || stable.Logical != 0 {
+			if stable := s.Stable(); stable.Wall%clock.Time(n.cfg.GCStep) != 0 || stable.Logical != 0 {
 				t.Fatalf("Stable of %s = %v, want a multiple of %v", s.peer.ID, stable, n.cfg.GCStep)
 			}
 		}
@@ -54,7 +54,7 @@ func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
 	n.run(2 * time.Second)
 	a := n.sites[0]
 	was, resolved := a.Stable(), a.Resolved()
-	high := clock.Timestamp{Wall: was.Wall + int64(n.cfg.GCStep)}
+	high := clock.Timestamp{Wall: was.Wall.Add(n.cfg.GCStep)}
 	if high.Compare(resolved) > 0 {
 		t.Fatalf("Resolved = %v, want it above %v", resolved, high)
 	}
@@ -87,7 +87,7 @@ func TestStableAndResolvedSurviveRestart(t *testing.T) {
 	if b.Stable() != stable {
 		t.Errorf("Stable = %v after a restart, want %v", b.Stable(), stable)
 	}
-	if step := int64(n.cfg.GCStep); b.Resolved().Wall/step != resolved.Wall/step {
+	if step := clock.Time(n.cfg.GCStep); b.Resolved().Wall/step != resolved.Wall/step {
 		t.Errorf("Resolved = %v after a restart, want it in the same GCStep as %v", b.Resolved(), resolved)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/store"
 )
@@ -29,7 +30,7 @@ func TestProgressShowsSlowestMember(t *testing.T) {
 		t.Fatalf("a has the progress of %d members, want 3", got)
 	}
 	for _, member := range []store.NodeID{"a1", "b1"} {
-		if progress := memberProgress(t, a, member); time.Duration(n.now.Wall-progress.AckedThrough.Wall) > 2*n.cfg.StatusInterval {
+		if progress := memberProgress(t, a, member); clock.TimeOf(n.now.Wall).Sub(progress.AckedThrough.Wall) > 2*n.cfg.StatusInterval {
 			t.Errorf("AckedThrough of %s = %v at %d, want at most two statuses ago", member, progress.AckedThrough, n.now.Wall)
 		}
 	}

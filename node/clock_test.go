@@ -5,60 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/node"
 )
-
-// With a wrong clock, the staleness is unknown.
-func TestStalenessNeedsACorrectClock(t *testing.T) {
-	readView := node.ReadView{
-		Resolved:     clock.Timestamp{Wall: 88 * nanosPerSecond},
-		AckedThrough: clock.Timestamp{Wall: 98 * nanosPerSecond},
-		Clock:        at(100),
-		MaxSkew:      500 * time.Millisecond,
-	}
-	skewed := readView
-	skewed.ClockSkewed = true
-	corrected := readView
-	corrected.Wall = 3700 * nanosPerSecond
-	allSetBack := readView
-	allSetBack.AckedThrough.Wall = 160 * nanosPerSecond
-	// steppedBy returns the reading a second after the view, from a wall clock that was stepped
-	// meanwhile.
-	steppedBy := func(by time.Duration) clock.Reading {
-		now := at(101)
-		now.Wall += int64(by)
-		return now
-	}
-	// The region staleness is the age of AckedThrough, 3 s, plus MaxSkew. The staleness is 10 s
-	// more. A step of up to half of MaxSkew is tolerated.
-	tests := []struct {
-		name     string
-		readView node.ReadView
-		now      clock.Reading
-		want     time.Duration
-		known    bool
-	}{
-		{"a correct clock", readView, steppedBy(0), 3500 * time.Millisecond, true},
-		{"a slightly adjusted clock", readView, steppedBy(-250 * time.Millisecond), 3250 * time.Millisecond, true},
-		{"the clock was set back after the view", readView, steppedBy(-251 * time.Millisecond), 0, false},
-		{"the clock was set ahead after the view", readView, steppedBy(251 * time.Millisecond), 0, false},
-		{"the clock used to be an hour ahead", corrected, steppedBy(0), 3500 * time.Millisecond, true},
-		{"the clock is known to be wrong", skewed, steppedBy(0), 0, false},
-		{"all clocks used to be a minute ahead", allSetBack, steppedBy(0), 0, false},
-	}
-	for _, tt := range tests {
-		if got, known := tt.readView.RegionStaleness(tt.now); got != tt.want || known != tt.known {
-			t.Errorf("%s: RegionStaleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.known)
-		}
-		if tt.known {
-			tt.want += 10 * time.Second
-		}
-		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.known {
-			t.Errorf("%s: Staleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.known)
-		}
-	}
-}
 
 // A node that reaches no peer after starting accepts writes after a timeout. If a peer defers it,
 // the timeout restarts, because another process of this node may be connected to that peer.

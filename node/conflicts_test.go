@@ -285,7 +285,7 @@ func TestConflictsAreBounded(t *testing.T) {
 		o := nodes["a"].sent["first"].Origin
 		name := key(fmt.Sprint(i))
 		for _, writer := range []store.NodeID{"x", "y"} {
-			v := store.Version{Timestamp: clock.Timestamp{Wall: 12*nanosPerSecond + int64(i)}, Origin: o}
+			v := store.Version{Timestamp: clock.Timestamp{Wall: clock.TimeOf(12*nanosPerSecond + int64(i))}, Origin: o}
 			v.Origin.Node = writer
 			nodes["b"].Apply(at(12), node.Received{From: relay, Message: &gossip.LogBatch{
 				Origin: v.Origin, From: uint64(i), Rows: []gossip.BatchRow{{Timestamp: v.Timestamp}},

@@ -42,7 +42,7 @@ func (n *Node) Drain(now clock.Reading) error {
 }
 
 // SavedWall returns the wall time on the node's disk.
-func (n *Node) SavedWall() int64 { return n.clocks.savedWall }
+func (n *Node) SavedWall() int64 { return n.savedTimes.wall }
 
 // Laggard returns the member that the node would blame if its members had this progress.
 func (n *Node) Laggard(members []gossip.MemberProgress) store.NodeID { return n.laggard(members) }

@@ -118,7 +118,9 @@ func later(s int64, d time.Duration) clock.Reading {
 }
 
 // timestamp returns the timestamp at s seconds.
-func timestamp(s int64) clock.Timestamp { return clock.Timestamp{Wall: s * nanosPerSecond} }
+func timestamp(s int64) clock.Timestamp {
+	return clock.Timestamp{Wall: clock.TimeOf(s * nanosPerSecond)}
+}
 
 // origin returns the incarnation of a node that began at 1 s.
 func origin(id store.NodeID) store.Origin {

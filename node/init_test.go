@@ -51,7 +51,7 @@ func TestInitRightAfterTheStart(t *testing.T) {
 	if _, err := n.Step(at(1), []node.Input{node.InitRequest{Ticket: 1}}); err != nil {
 		t.Fatal(err)
 	}
-	if m, _ := n.Epoch().Member("a"); m.Since.Wall != at(1).Wall {
+	if m, _ := n.Epoch().Member("a"); m.Since.Wall != timestamp(1).Wall {
 		t.Errorf("the first member begins at %v, want the present time", m.Since)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
@@ -18,11 +19,11 @@ func large(name string) node.Write {
 	return w
 }
 
-// TestOfferedWriteIsRefused sets the clock back while the region fetches a large value. The node
-// refuses the write: a later timestamp would win over newer writes.
+// TestOfferedWriteIsRefused outvotes the clock while the region fetches a large value. The node
+// refuses the write at once, because a later timestamp would win over newer writes.
 func TestOfferedWriteIsRefused(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	installEpoch(n, at(100), nil, "a", "b") // a cluster of one would believe its clock
+	installEpoch(n, at(100), nil, "a", "b")
 	commit(t, n)
 	n.Apply(at(200), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	w := large("k")
@@ -34,18 +35,21 @@ func TestOfferedWriteIsRefused(t *testing.T) {
 		t.Fatalf("replies %v before the region has the chunks", out.Replies)
 	}
 
-	// The clock is set back. The PeerUp inputs here and below only cause a step.
-	setBack := at(200)
-	setBack.Wall = at(1).Wall
-	n.Apply(setBack, node.PeerUp{Peer: gossip.Peer{ID: "c", Region: "r"}})
-	out := step(t, n, setBack)
+	n.Apply(at(200), node.PeerUp{Peer: gossip.Peer{ID: "c", Region: "r"}})
+	peersShow := func(now clock.Reading, wall int64) {
+		for _, id := range []store.NodeID{"b", "c"} {
+			n.Apply(now, node.Received{From: id, Message: &gossip.ClockProbe{Sent: now.Mono, Wall: wall}})
+		}
+	}
+	peersShow(at(200), at(300).Wall)
+	out := step(t, n, at(200))
 	wantReply(t, out.Replies, ticket, node.ErrNotReady)
 	if want := []store.Upload{w.Manifest.Upload}; !slices.Equal(out.Drop, want) {
 		t.Errorf("drops %v, want %v", out.Drop, want)
 	}
 
 	corrected := later(200, 500*time.Millisecond)
-	n.Apply(corrected, node.PeerUp{Peer: gossip.Peer{ID: "d", Region: "r"}})
+	peersShow(corrected, corrected.Wall)
 	out = step(t, n, corrected)
 	if len(out.Replies) != 0 {
 		t.Errorf("replies %v once the clock is right, want nothing more", out.Replies)

@@ -12,15 +12,20 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A pair is the nodes a and b, which share a clock. They are in one region unless batched is set.
+// A pair is the nodes a and b, which share a clock unless offsets says otherwise. They are in one
+// region unless batched is set. withThird adds the node c.
 type pair struct {
 	t            *testing.T
 	now          clock.Reading
+	offsets      map[store.NodeID]time.Duration // how far each wall clock is ahead of now
+	ids          []store.NodeID
+	cutOff       store.NodeID // its messages are dropped
 	nodes        map[store.NodeID]*node.Node
 	disks        map[store.NodeID]*memstore.Store
 	batched      bool
 	onlyABatches bool                            // with batched, b still pushes its writes at once
 	partitioned  bool                            // drops all messages
+	lose         func() bool                     // drops the messages of a step after which it returns true
 	views        map[store.NodeID]*node.ReadView // each node's latest read view
 	replies      map[node.Ticket]node.Reply
 	events       map[node.Ticket]string // events about writes that did not reach their level
@@ -33,6 +38,8 @@ func newPair(t *testing.T, changes ...func(*pair)) *pair {
 	p := &pair{
 		t:       t,
 		now:     at(100),
+		offsets: map[store.NodeID]time.Duration{},
+		ids:     []store.NodeID{"a", "b"},
 		nodes:   map[store.NodeID]*node.Node{},
 		disks:   map[store.NodeID]*memstore.Store{},
 		views:   map[store.NodeID]*node.ReadView{},
@@ -42,7 +49,7 @@ func newPair(t *testing.T, changes ...func(*pair)) *pair {
 	for _, change := range changes {
 		change(p)
 	}
-	for _, id := range []store.NodeID{"a", "b"} {
+	for _, id := range p.ids {
 		p.disks[id] = memstore.New()
 		p.start(id)
 	}
@@ -50,9 +57,35 @@ func newPair(t *testing.T, changes ...func(*pair)) *pair {
 	return p
 }
 
+func withThird(p *pair) { p.ids = append(p.ids, "c") }
+
+// clock returns what the clocks of a node show.
+func (p *pair) clock(id store.NodeID) clock.Reading {
+	now := p.now
+	now.Wall += int64(p.offsets[id])
+	return now
+}
+
 func (p *pair) connect() {
-	p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: p.region("b")}})
-	p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: p.region("a")}})
+	p.cutOff = ""
+	for _, id := range p.ids {
+		for _, other := range p.ids {
+			if other != id {
+				p.nodes[id].Apply(p.clock(id), node.PeerUp{Peer: gossip.Peer{ID: other, Region: p.region(other)}})
+			}
+		}
+	}
+}
+
+// isolate closes the connections of a node until the next connect.
+func (p *pair) isolate(id store.NodeID) {
+	p.cutOff = id
+	for _, other := range p.ids {
+		if other != id {
+			p.nodes[id].Apply(p.clock(id), node.PeerDown{ID: other})
+			p.nodes[other].Apply(p.clock(other), node.PeerDown{ID: id})
+		}
+	}
 }
 
 func (p *pair) region(id store.NodeID) string {
@@ -96,12 +129,13 @@ func (p *pair) run(d time.Duration) {
 	for end := p.now.Mono + d; p.now.Mono < end; {
 		p.now.Mono += 10 * time.Millisecond
 		p.now.Wall += int64(10 * time.Millisecond)
-		for _, id := range []store.NodeID{"a", "b"} {
+		for _, id := range p.ids {
 			n := p.nodes[id]
-			out := step(p.t, n, p.now)
+			out := step(p.t, n, p.clock(id))
+			lost := p.partitioned || p.lose != nil && p.lose()
 			for _, env := range out.Messages {
-				if other := p.nodes[env.To]; other != nil && !p.partitioned {
-					other.Apply(p.now, node.Received{From: id, Message: env.Message})
+				if other := p.nodes[env.To]; other != nil && !lost && id != p.cutOff && env.To != p.cutOff {
+					other.Apply(p.clock(env.To), node.Received{From: id, Message: env.Message})
 				}
 			}
 			if out.ReadView != nil {
@@ -118,7 +152,7 @@ func (p *pair) run(d time.Duration) {
 func (p *pair) write(id store.NodeID, w node.Write) node.Ticket {
 	p.t.Helper()
 	p.lastTicket++
-	if err := p.nodes[id].Write(p.now, p.lastTicket, w); err != nil {
+	if err := p.nodes[id].Write(p.clock(id), p.lastTicket, w); err != nil {
 		p.t.Fatal(err)
 	}
 	return p.lastTicket
@@ -156,12 +190,12 @@ func (p *pair) outcome(t node.Ticket) string {
 	return r.Ack.String() + p.events[t]
 }
 
-// formedPair returns a pair in which both nodes are members and have a lease.
-func formedPair(t *testing.T) *pair {
+// formedPair returns a pair in which all nodes are members and have a lease.
+func formedPair(t *testing.T, changes ...func(*pair)) *pair {
 	t.Helper()
-	p := newPair(t)
+	p := newPair(t, changes...)
 	p.run(8 * time.Second) // b is admitted, and becomes a grantor
-	for _, id := range []store.NodeID{"a", "b"} {
+	for _, id := range p.ids {
 		if view := p.views[id]; view == nil || !view.LeaseValid(p.now) {
 			t.Fatalf("%s has no lease after 8 s", id)
 		}

@@ -112,8 +112,13 @@ func TestUnreplicated(t *testing.T) {
 
 	for _, tt := range tests {
 		e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(7), Origin: tt.origin}, Seq: tt.seq}
-		if _, got := discards.Save(e); got != tt.unreplicated {
+		replaced := store.Version{Timestamp: timestamp(5), Origin: origin("other")}
+		e.Context.Versions = []store.Version{replaced}
+		switch saved, got := discards.Save(e); {
+		case got != tt.unreplicated:
 			t.Errorf("%s: unreplicated = %v, want %v", tt.name, got, tt.unreplicated)
+		case got && !saved.Past.Seen.Includes(replaced):
+			t.Errorf("%s: the past %+v lacks the version that the write replaced", tt.name, saved.Past)
 		}
 	}
 }
@@ -166,48 +171,6 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	want := []membership.SeqRange{{Origin: from, Through: 1}, {Origin: from, From: 2, Through: 3}, {Origin: from, From: 6, Through: 7}}
 	if !slices.Equal(held, want) {
 		t.Errorf("the node reports %v, want %v", held, want)
-	}
-}
-
-// The first row of a batch brings the entry of the third write. The node must report that write
-// even if it does not reach the third row. Otherwise the removal would discard a write that the
-// node shows, and its snapshots would be rejected forever.
-func TestPromiseReportsWritesOfPartlyAppliedBatch(t *testing.T) {
-	from := origin("x")
-	tests := []struct {
-		name  string
-		ahead time.Duration // of the fourth write, whose entry comes with the second row
-		want  []membership.SeqRange
-	}{
-		{name: "the clock is right", want: []membership.SeqRange{{Origin: from, Through: 4}}},
-		{
-			name:  "the clock jumps before the last write",
-			ahead: time.Hour,
-			want:  []membership.SeqRange{{Origin: from, Through: 1}, {Origin: from, From: 2, Through: 3}},
-		},
-	}
-	for _, tt := range tests {
-		last := timestamp(5)
-		last.Wall += int64(tt.ahead)
-		batch := &gossip.LogBatch{
-			Origin:  from,
-			Entries: slices.Concat(singleWrite(from, 3, timestamp(4), "odd").Entries, singleWrite(from, 4, last, "even").Entries),
-			Rows: []gossip.BatchRow{
-				{Entry: 0, Timestamp: timestamp(2)},
-				{Entry: 1, Timestamp: timestamp(3)},
-				{Entry: 0, Timestamp: timestamp(4)},
-				{Entry: 1, Timestamp: last},
-			},
-		}
-
-		n := open(t, "a", memstore.New())
-		n.Prepare(at(2), nil)
-		installEpoch(n, at(3), nil, "a", "b", "x")
-		n.Apply(at(3), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-		n.Apply(at(5), node.Received{From: "b", Message: batch})
-		if held := reportedWritesOfX(t, n, at(5)); !slices.Equal(held, tt.want) {
-			t.Errorf("%s: the node reports %v, want %v", tt.name, held, tt.want)
-		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/store"
@@ -75,7 +76,7 @@ func TestAbsentKeyIsInDoubtIfRestoredEntryHasNotArrived(t *testing.T) {
 // Peers could not decode an entry with such an original version, so it would block the node's log.
 func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
 	p := formedPair(t)
-	restore := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{Foreign: true}, nil)
+	restore := node.NewRestore(p.now, p.views["a"], p.views["a"].Time(p.now), node.RestorePolicy{Foreign: true}, nil)
 	w := restore.Write(node.SavedEntry{Entry: &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(1)}, Seq: 1}}, 0)
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{w}}})
 	if err != nil {
@@ -84,12 +85,54 @@ func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
 	wantReply(t, out.Replies, 1, node.ErrWrite)
 }
 
+func TestDiscardedWriteIsAConflictUnlessTheWinnerSawIt(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		winnerBy store.NodeID // the original writer of the key's entry, if that is restored
+		want     []bool       // ConflictResolved.Uncertain of each conflict
+	}{
+		{name: "a write of the cluster", want: []bool{false}},
+		{name: "a later write of the same node", winnerBy: "x"},
+		{name: "a write of another removed node", winnerBy: "y", want: []bool{true}},
+	} {
+		p := formedPair(t)
+		view := p.views["a"]
+		restore := node.NewRestore(p.now, view, view.Time(p.now), node.RestorePolicy{Revive: true}, nil)
+		discarded := func(by store.NodeID, at int64, value string) node.Write {
+			e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(at), Origin: origin(by)}, Seq: 1}
+			past := &node.Past{Seen: store.CausalContext{}.WithEntry(e), After: clock.Timestamp{Wall: view.Time(p.now)}}
+			w := restore.Write(node.SavedEntry{Entry: e, Past: past}, 0)
+			w.Value = []byte(value)
+			return w
+		}
+		winner := put("k", "winner")
+		if tt.winnerBy != "" {
+			winner = discarded(tt.winnerBy, 2, "winner")
+		}
+		loser := discarded("x", 1, "loser")
+		p.nodes["a"].Apply(p.now, node.WriteRequest{Ticket: 1, Writes: []node.Write{winner, loser, loser}})
+		p.run(time.Second)
+
+		var got []bool
+		for _, c := range p.views["a"].Conflicts {
+			got = append(got, c.Uncertain)
+			if c.LoserExcerpt.Prefix != "loser" || c.WinnerExcerpt.Prefix != "winner" {
+				t.Errorf("%s: the conflict is %+v, want both values", tt.name, c)
+			}
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: the conflicts are uncertain: %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
+
 // Node b writes during a partition, and node a then restores the same key. The restore must report
 // that key, but neither a key that it did not write, nor one that b wrote after the restore.
 func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p := formedPair(t)
 	var lost []store.Key
-	restore := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{Foreign: true}, func(k store.Key) { lost = append(lost, k) })
+	noteLost := func(k store.Key) { lost = append(lost, k) }
+	restore := node.NewRestore(p.now, p.views["a"], p.views["a"].Time(p.now), node.RestorePolicy{Foreign: true}, noteLost)
 	observe := func() bool { return restore.Observe(p.views["a"], p.disks["a"]) }
 	if restore.MayBegin(p.views["a"]) {
 		t.Error("the restore may begin before a has heard from b")
@@ -124,7 +167,7 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	}
 
 	// A second restore has made the same write, but will not find the logs.
-	withoutLogs := node.NewRestore(p.now, p.views["a"], p.now.Wall, node.RestorePolicy{}, nil)
+	withoutLogs := node.NewRestore(p.now, p.views["a"], p.views["a"].Time(p.now), node.RestorePolicy{}, nil)
 	withoutLogs.Wrote(out.Replies[0])
 
 	p.partitioned = false

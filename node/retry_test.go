@@ -58,7 +58,7 @@ func TestRetryAfterOverwrite(t *testing.T) {
 }
 
 func TestRetryOfUnconfirmedWriteSucceedsAtAnyNode(t *testing.T) {
-	const expires = 1000
+	const expires = 200
 	retries := []struct {
 		name        string
 		at          store.NodeID
@@ -153,7 +153,7 @@ func TestRequestIDIsNotReused(t *testing.T) {
 			tt.second(&second)
 			// Both writes are in one step, so a large value conflicts with the other write only
 			// after it has been offered.
-			out, err := n.Step(at(10), []node.Input{
+			out, err := n.Step(at(100), []node.Input{
 				node.WriteRequest{Ticket: 1, Writes: []node.Write{first}},
 				node.WriteRequest{Ticket: 2, Writes: []node.Write{second}},
 			})

@@ -76,11 +76,6 @@ func TestCheckBookmark(t *testing.T) {
 		MaxSkew:  500 * time.Millisecond,
 		Epoch:    epochWithRemovals(),
 	}
-	// aheadBy returns a bookmark with a write that the node has, whose timestamp is d ahead of the
-	// node's clock.
-	aheadBy := func(d time.Duration) store.Bookmark {
-		return store.Bookmark{}.WithWrite(store.Version{Timestamp: clock.Timestamp{Wall: later(20, d).Wall}, Origin: origin("b")}, 3)
-	}
 	tests := []struct {
 		name string
 		b    store.Bookmark
@@ -111,15 +106,10 @@ func TestCheckBookmark(t *testing.T) {
 		{"an unresolved write after a discarded one", bookmarkOf("e", 5, 12), node.ErrBookmarkLost},
 		{"a lost write, then one that has not arrived", bookmarkOf("a", 6, 9).Merge(bookmarkOf("b", 4, 12)), node.ErrBookmarkLost},
 		{"a write that has not arrived, then a lost one", bookmarkOf("a", 6, 12).Merge(bookmarkOf("b", 4, 9)), node.ErrBookmarkLost},
-
-		{"ahead by the maximum skew", bookmarkOf("a", 5, 20).Merge(aheadBy(view.MaxSkew)), nil},
-		{"ahead by more than the maximum skew", aheadBy(view.MaxSkew + 1), node.ErrBookmarkAhead},
-		{"too far ahead, and after a discarded write", bookmarkOf("e", 5, 21), node.ErrBookmarkLost},
-		{"Through too far ahead", store.Bookmark{Through: timestamp(21)}, node.ErrBookmarkAhead},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if err := view.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) {
+			if err := view.CheckBookmark(tt.b); !errors.Is(err, tt.want) {
 				t.Errorf("CheckBookmark = %v, want %v", err, tt.want)
 			}
 		})
@@ -130,10 +120,10 @@ func TestCheckBookmark(t *testing.T) {
 // omit.
 func TestNewMemberServesNoBookmark(t *testing.T) {
 	view := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
-	if err := view.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
+	if err := view.CheckBookmark(bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
 		t.Errorf("CheckBookmark without a resolved timestamp = %v, want %v", err, node.ErrBookmarkBehind)
 	}
-	if err := view.CheckBookmark(at(20), store.Bookmark{}); err != nil {
+	if err := view.CheckBookmark(store.Bookmark{}); err != nil {
 		t.Errorf("CheckBookmark of an empty bookmark = %v, want nil", err)
 	}
 }
@@ -141,7 +131,7 @@ func TestNewMemberServesNoBookmark(t *testing.T) {
 // A write wins over the writes that its client saw elsewhere, even if this node lacks them.
 func TestWriteIsAboveItsBookmark(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	justAhead := clock.Timestamp{Wall: at(20).Wall + 9}
+	justAhead := clock.Timestamp{Wall: timestamp(20).Wall + 9}
 	bookmark := bookmarkOf("b", 7, 20).WithWrite(store.Version{Timestamp: justAhead, Origin: origin("c")}, 1)
 	w := put("k", "v")
 	w.Bookmark = bookmark
@@ -162,18 +152,6 @@ func TestWriteIsAboveItsBookmark(t *testing.T) {
 	}
 	if got, want := out.Replies[0].Seq, uint64(2); got != want {
 		t.Errorf("reply names write %d, want %d", got, want)
-	}
-}
-
-func TestWriteRefusesABookmarkFromTheFuture(t *testing.T) {
-	n := open(t, "a", bootstrapped(t, "a"))
-	w := put("k", "v")
-	w.Bookmark = bookmarkOf("b", 1, 21)
-	if err := n.Write(at(20), 1, w); !errors.Is(err, node.ErrBookmarkAhead) {
-		t.Errorf("Write with a bookmark 1 s ahead = %v, want ErrBookmarkAhead", err)
-	}
-	if got := write(t, n, at(20), put("k", "v")).Replies[0].Version.Timestamp; got.Compare(timestamp(21)) >= 0 {
-		t.Errorf("the next write has the timestamp %v, want it below that of the refused bookmark", got)
 	}
 }
 

@@ -43,9 +43,8 @@ func TestChurnSeeds(t *testing.T) {
 		covered.add("a disk was rolled back", r.Stats.DisksRolledBack > 0)
 		covered.add("the cluster was recovered", r.Stats.ClustersCreated > 1)
 		covered.add("a clock was outvoted", r.Stats.Count("clock_skew_detected") > 0)
-		covered.add("a node was fenced", r.Stats.Count("clock_ahead") > 0)
+		covered.add("timestamps had a lead of over a minute", removals.longestLead > time.Minute)
 		covered.add("a removal discarded a write", r.Stats.UnsharedWrites > 0)
-		covered.add("a node brought a discarded write back", r.Stats.ReturnedWrites > 0)
 		for _, situation := range removalSituations {
 			covered.add(situation, removals.reached[situation])
 		}
@@ -98,6 +97,8 @@ type removalWatcher struct {
 	healed    bool
 	removedAt map[store.NodeID]time.Duration
 	reached   map[string]bool
+
+	longestLead time.Duration // of any node's cluster time
 }
 
 func newRemovalWatcher() *removalWatcher {
@@ -122,6 +123,9 @@ func (w *removalWatcher) Probe(late bool) sim.Agreement {
 
 func (w *removalWatcher) StepEnded(m sim.Machine, published bool) {
 	w.Observer.StepEnded(m, published)
+	if view := m.ReadView(); view != nil {
+		w.longestLead = max(w.longestLead, view.LeadAt(view.Clock))
+	}
 	epoch := m.Node().Epoch()
 	earlier := len(w.removedAt)
 	for _, r := range epoch.Removed {

@@ -11,7 +11,7 @@ import (
 
 func TestViolationCountsTimeFromTheWarmup(t *testing.T) {
 	cfg := sim.Config{Warmup: 4 * time.Second}
-	written := clock.Timestamp{Wall: sim.RunStart + int64(4500*time.Millisecond), Logical: 2}
+	written := clock.Timestamp{Wall: sim.TimeAt(4500 * time.Millisecond), Logical: 2}
 	origin := store.Origin{Node: "b-1", Incarnation: store.Incarnation{Start: written, Nonce: 7}}
 	v := cfg.NewViolation(sim.SessionOrder, 5500*time.Millisecond, "a-1", "lacks write %d of %v, version %v, and has resolved %v",
 		1, origin, store.Version{Timestamp: written, Origin: origin}, clock.Timestamp{})

@@ -14,7 +14,7 @@ import (
 
 // has returns the response of a node whose version has the given time. Its bookmark names that
 // time.
-func has(machine uint32, wall int64) sim.Response {
+func has(machine uint32, wall clock.Time) sim.Response {
 	version := store.Version{Timestamp: clock.Timestamp{Wall: wall}}
 	return sim.Response{Op: consistency.Op{Node: machine, Version: version, Region: true, Staleness: 1}, Next: fmt.Sprint("b", wall)}
 }
@@ -48,7 +48,7 @@ func TestQuorumCall(t *testing.T) {
 		responses responses
 		rounds    string // the phase, the machines and the bookmark of each
 		outcome   consistency.Outcome
-		version   int64
+		version   clock.Time
 		refusal   error
 	}{{
 		name: "a get returns the newest version", quorum: plain, kind: get,

@@ -16,7 +16,7 @@ func wrote(node string, wall int64, k store.CausalContext) *store.Entry {
 	return &store.Entry{Version: version(wall, 0, node, 1, 1), Context: k}
 }
 
-func wall(n int64) clock.Timestamp { return clock.Timestamp{Wall: n} }
+func wall(n int64) clock.Timestamp { return clock.Timestamp{Wall: clock.Time(n)} }
 
 func TestSaw(t *testing.T) {
 	e := wrote("c", 20, store.CausalContext{

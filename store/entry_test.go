@@ -13,9 +13,9 @@ import (
 
 func version(wall int64, logical uint32, node string, start int64, nonce uint32) store.Version {
 	return store.Version{
-		Timestamp: clock.Timestamp{Wall: wall, Logical: logical},
+		Timestamp: clock.Timestamp{Wall: clock.Time(wall), Logical: logical},
 		Origin: store.Origin{Node: store.NodeID(node), Incarnation: store.Incarnation{
-			Start: clock.Timestamp{Wall: start}, Nonce: nonce,
+			Start: clock.Timestamp{Wall: clock.Time(start)}, Nonce: nonce,
 		}},
 	}
 }

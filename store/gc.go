@@ -26,7 +26,7 @@ func (e *Entry) GCTimestamp() (clock.Timestamp, bool) {
 	case e.Expires <= 0 || e.Expires > math.MaxInt64/int64(time.Second):
 		return clock.Timestamp{}, false
 	}
-	return clock.Later(t, clock.Timestamp{Wall: e.Expires * int64(time.Second)}), true
+	return clock.Later(t, clock.Timestamp{Wall: clock.TimeOf(e.Expires * int64(time.Second))}), true
 }
 
 // CanCollect reports whether e may be garbage collected at the given stable timestamp.

@@ -12,7 +12,7 @@ import (
 )
 
 func origin(node string, start int64) store.Origin {
-	return store.Origin{Node: store.NodeID(node), Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: start}}}
+	return store.Origin{Node: store.NodeID(node), Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: clock.Time(start)}}}
 }
 
 func dot(node string, start int64, seq uint64) store.Dot {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/cmd/internal/operate"
 )
@@ -43,7 +44,7 @@ func TestBackupOfStaleNodeWarns(t *testing.T) {
 	for behind, want := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
 		var r backupReport
 		r.Taken = time.Unix(1e9, 0)
-		r.Resolved.Wall = r.Taken.Add(-behind).UnixNano()
+		r.Resolved.Wall = clock.TimeOf(r.Taken.Add(-behind).UnixNano())
 		if strings.Contains(r.String(), "may lack writes") != want {
 			t.Errorf("%v behind: the report is %q, want a warning: %t", behind, r, want)
 		}

@@ -67,6 +67,11 @@ func describeConflict(c client.Conflict) string {
 	if c.Doubtful {
 		perhaps = "perhaps "
 	}
+	if c.Loser.Version > c.Winner.Version { // the text of versions sorts in their order
+		return fmt.Sprintf("%s %q: %s, written by %s before its removal, was not restored over %s, written by %s at %s %swithout having seen it.",
+			cmp.Or(c.Title, c.Namespace), c.Key, excerpt(c.Loser.Excerpt), c.Loser.Writer(),
+			excerpt(c.Winner.Excerpt), c.Winner.Writer(), c.Winner.At.Format(time.RFC3339), perhaps)
+	}
 	return fmt.Sprintf("%s %q: %s, written by %s at %s, was overwritten by %s, written by %s %.3f s later %swithout having seen it.",
 		cmp.Or(c.Title, c.Namespace), c.Key, excerpt(c.Loser.Excerpt), c.Loser.Writer(), c.Loser.At.Format(time.RFC3339),
 		excerpt(c.Winner.Excerpt), c.Winner.Writer(), c.Winner.At.Sub(c.Loser.At).Seconds(), perhaps)

@@ -201,7 +201,7 @@ func (r restoreReport) String() string {
 
 	lines := append([]string{text}, r.Notes.Lines()...)
 	if r.Superseded.Count > 0 {
-		lines = append(lines, fmt.Sprintf("left out, because the cluster has, or may have, a later write or deletion: %v", r.Superseded))
+		lines = append(lines, fmt.Sprintf("left out, because the cluster has, or may have, a later or concurrent write or deletion: %v", r.Superseded))
 	}
 	if r.Expired.Count > 0 {
 		lines = append(lines, fmt.Sprintf("expired: %v", r.Expired))

@@ -20,17 +20,41 @@ func mergeStatus(all []client.Status) clusterStatus {
 	return clusterStatus{Status: diagnosis.MergeStatus(all)}
 }
 
-func TestClusterStatusShowsClockRejected(t *testing.T) {
+func TestClusterStatusShowsProblemsOfNodes(t *testing.T) {
 	s := mergeStatus([]client.Status{{
 		Name: "us-east-1", NotReady: "not ready: its clock is off",
-		ClockRejected: []client.ClockRejected{{ID: "f00d", Name: "eu-west-1", Ahead: 3600, For: 9}},
-		Peers:         []client.Peer{{ID: "b", Name: "eu-west-2", DialError: "another version of the format"}},
+		Peers: []client.Peer{{ID: "b", Name: "eu-west-2", DialError: "another version of the format"}},
 	}})
 	checkContains(t, s.String()+"\n",
 		"us-east-1 is not ready: its clock is off.\n",
 		"eu-west-2 has no connection from us-east-1: another version of the format.\n",
-		"us-east-1 rejects writes of eu-west-1 with timestamps 1h0m0s ahead: check both clocks.\n",
 	)
+}
+
+func TestClusterStatusShowsALead(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		lead      float64
+		notReady  string
+		shown     string
+		isProblem bool
+	}{
+		{name: "the skew of correct clocks", lead: 0.7},
+		{name: "an hour", lead: 3600.2, shown: "1h0m0s"},
+		{name: "years", lead: 1000 * 24 * 3600, shown: "1000 days", isProblem: true},
+		{name: "a clock that is behind", lead: 24 * 3600, notReady: "not ready: its clock is off"},
+	} {
+		s := mergeStatus([]client.Status{
+			{ID: "a", Name: "n1"},
+			{ID: "b", Name: "n2", NotReady: tt.notReady, Freshness: client.Freshness{Lead: tt.lead}},
+		})
+		_, rest, _ := strings.Cut(s.String(), "Timestamps lead the clocks by ")
+		shown, _, _ := strings.Cut(rest, ", because")
+		isProblem := strings.Contains(strings.Join(s.Problems, " "), "Timestamps are ahead")
+		if shown != tt.shown || isProblem != tt.isProblem {
+			t.Errorf("%s: the status is\n%s\nwant the lead %q, and it to be a problem: %t", tt.name, s, tt.shown, tt.isProblem)
+		}
+	}
 }
 
 func TestClusterStatusShowsMismatches(t *testing.T) {
@@ -327,6 +351,16 @@ func TestOtherServerIsNotAHealthyCluster(t *testing.T) {
 	for _, command := range []string{"ready", "status", "conflicts"} {
 		if r := hearsay(t, "cluster", command, "--admin", other.URL); !r.exited(exitFailed, "--admin") {
 			t.Errorf("cluster %s at a server that is not a node: exit code %d, %q and %q", command, r.code, r.stdout, r.stderr)
+		}
+	}
+}
+
+func TestClusterStatusNamesADoubtedClock(t *testing.T) {
+	for offset, want := range map[float64]string{0.2: "", -0.2: "", 3600.1: "stepped by 1h0m0s", -40: "stepped by -40s"} {
+		s := mergeStatus([]client.Status{{ID: "a", Name: "n1", Freshness: client.Freshness{MaxSkew: 0.5, ClockOffset: offset}}})
+		got := strings.Join(s.Problems, " ")
+		if strings.Contains(got, "clock") != (want != "") || !strings.Contains(got, want) {
+			t.Errorf("with an offset of %v s, the problems are %q, want %q", offset, got, want)
 		}
 	}
 }

@@ -1,8 +1,7 @@
 package main
 
 import (
-	"regexp"
-	"strings"
+	"io"
 	"testing"
 	"time"
 
@@ -15,24 +14,21 @@ import (
 
 func TestDevStartsAfterAllClocksWereAhead(t *testing.T) {
 	f := devTestFlags(2, 1, "none", t.TempDir())
-	start := func() (c *nodetest.Cluster, says string) {
+	start := func() *nodetest.Cluster {
 		cfg, err := f.config()
 		if err != nil {
 			t.Fatal(err)
 		}
-		var stderr strings.Builder
 		cmd := &cobra.Command{}
-		cmd.SetErr(&stderr)
-		if c, err = startDevCluster(t.Context(), cmd, cfg); err != nil {
+		cmd.SetErr(io.Discard)
+		c, err := startDevCluster(t.Context(), cmd, cfg)
+		if err != nil {
 			t.Fatal(err)
 		}
-		return c, stderr.String()
+		return c
 	}
 
-	c, says := start()
-	if strings.Contains(says, "Writes will fail") {
-		t.Errorf("a new cluster says %q", says)
-	}
+	c := start()
 	api := c.Endpoints().Regions[0].Nodes[0].API
 	must(t, "kv", "namespace", "create", "notes", "--api", api)
 	must(t, "kv", "key", "put", "session", "1", "--ttl", "1800", "-n", "notes", "--api", api)
@@ -42,7 +38,7 @@ func TestDevStartsAfterAllClocksWereAhead(t *testing.T) {
 	allResolvedAhead := func() bool {
 		for _, n := range c.Nodes() {
 			v := n.View()
-			resolved := time.Unix(0, v.ReadView.Resolved.Wall)
+			resolved := time.Unix(0, int64(v.ReadView.Resolved.Wall))
 			v.Close()
 			if time.Until(resolved) < 50*time.Minute {
 				return false
@@ -57,13 +53,11 @@ func TestDevStartsAfterAllClocksWereAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c, says = start()
+	c = start()
 	defer c.Close()
-	if !regexp.MustCompile(`Writes will fail for (1h0m|5\dm)`).MatchString(says) {
-		t.Errorf("the second start says %q, want that writes will fail for an hour", says)
-	}
 	api = c.Endpoints().Regions[0].Nodes[0].API
 	if got := must(t, "kv", "key", "get", "session", "-n", "notes", "--api", api); got != "1" {
 		t.Errorf("the value is %q, want 1", got)
 	}
+	must(t, "kv", "key", "put", "session", "2", "--ttl", "1800", "--write", "all", "-n", "notes", "--api", api)
 }

@@ -17,6 +17,7 @@ import (
 	"hearsay/clock"
 	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
+	"hearsay/node/client/diagnosis"
 	"hearsay/node/io/bounded"
 	"hearsay/node/kv"
 )
@@ -261,11 +262,11 @@ func (f getFlags) check() error {
 	return nil
 }
 
-// versionTime returns when a version was written.
+// versionTime returns when a version was written, unless the cluster time had a lead then.
 func versionTime(version string) (time.Time, error) {
 	stamp, _, _ := strings.Cut(version, "@")
 	t, err := clock.ParseTimestamp(stamp)
-	return time.Unix(0, t.Wall).UTC(), err
+	return time.Unix(0, int64(t.Wall)).UTC(), err
 }
 
 func (f getFlags) matches(e client.Entry) bool {
@@ -316,9 +317,9 @@ type readReport struct {
 	Base64 bool   `json:"base64,omitempty"`
 	responseReport
 	Staleness *float64 `json:"staleness_seconds"` // null if unknown
-	// Written is the time of the write by the writer's clock. WrittenBy and PropagationTime are set
-	// only if an admin port responded.
-	Written         time.Time `json:"written"`
+	// Written is the time of the write. WrittenBy and PropagationTime are set only if an admin port
+	// responded, and so is Written if a lead has put the version in the future.
+	Written         time.Time `json:"written,omitzero"`
 	WrittenBy       string    `json:"written_by,omitempty"`
 	PropagationTime *float64  `json:"travelled_seconds,omitempty"`
 }
@@ -346,7 +347,9 @@ func newReadReport(key string, e client.Entry) *readReport {
 	if e.Staleness != client.UnknownStaleness {
 		r.Staleness = new(float64(e.Staleness.Milliseconds()) / 1e3)
 	}
-	r.Written, _ = versionTime(r.Version)
+	if written, err := versionTime(r.Version); err == nil && time.Until(written) <= diagnosis.ShortestLead {
+		r.Written = written
+	}
 	return r
 }
 
@@ -358,14 +361,17 @@ func (r *readReport) trace(cmd *cobra.Command, ports *address, ns string) {
 		if node.Name != r.Node || held == nil || held.Write.Version != r.Version {
 			continue
 		}
-		r.WrittenBy = held.Write.Writer()
+		r.Written, r.WrittenBy = held.Write.At, held.Write.Writer()
 		if !held.Arrived.IsZero() {
-			r.PropagationTime = new(held.Arrived.Sub(held.Write.At).Seconds())
+			r.PropagationTime = new(max(0, held.Arrived.Sub(held.Write.At).Seconds()))
 		}
 	}
 }
 
 func (r *readReport) age() string {
+	if r.Written.IsZero() {
+		return "at an unknown time"
+	}
 	return fmt.Sprintf("%.1f s ago", max(0, time.Since(r.Written).Seconds()))
 }
 

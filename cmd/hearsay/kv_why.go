@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/client"
 )
@@ -137,9 +136,11 @@ func describeEntry(held *client.HeldEntry) string {
 
 func describeReplaced(held *client.HeldEntry) string {
 	var which []string
-	if through, err := clock.ParseTimestamp(held.Through); err == nil {
-		before := held.Write.At.Sub(time.Unix(0, through.Wall))
-		which = append(which, fmt.Sprintf("all writes until %.1f s before", before.Seconds()))
+	switch {
+	case !held.ThroughAt.IsZero():
+		which = append(which, fmt.Sprintf("all writes until %.1f s before", held.Write.At.Sub(held.ThroughAt).Seconds()))
+	case held.Through != "":
+		which = append(which, "all older writes")
 	}
 	for _, r := range held.Replaced {
 		which = append(which, "the write of "+r.Writer())

@@ -127,21 +127,24 @@ func checkArrival(t *testing.T, name string, held *client.HeldEntry, writer stri
 func TestDescribeReplaced(t *testing.T) {
 	h := client.HeldEntry{Write: client.Write{At: time.Unix(100, 5e8)}}
 	for _, tt := range []struct {
-		through  string
-		doubtful bool
-		replaced []client.Write
-		want     string
+		throughAt time.Time
+		through   string
+		doubtful  bool
+		replaced  []client.Write
+		want      string
 	}{
 		{want: ""},
-		{through: clock.Timestamp{Wall: 100e9}.String(), want: "all writes until 0.5 s before"},
+		{through: clock.Timestamp{Wall: 100e9}.String(), want: "all older writes"},
+		{throughAt: time.Unix(100, 0), want: "all writes until 0.5 s before"},
 		{
-			through:  clock.Timestamp{Wall: 99e9}.String(),
-			doubtful: true,
-			replaced: []client.Write{{Name: "a"}, {Node: "b"}},
-			want:     "all writes until 1.5 s before, the write of a, the write of b, perhaps others",
+			throughAt: time.Unix(99, 0),
+			doubtful:  true,
+			replaced:  []client.Write{{Name: "a"}, {Node: "b"}},
+			want:      "all writes until 1.5 s before, the write of a, the write of b, perhaps others",
 		},
 	} {
 		h.Through = tt.through
+		h.ThroughAt = tt.throughAt
 		h.Doubtful = tt.doubtful
 		h.Replaced = tt.replaced
 		if got := describeReplaced(&h); got != tt.want {

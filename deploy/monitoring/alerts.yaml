@@ -153,25 +153,25 @@ groups:
 
       - alert: HearsayClockWrong
         expr: |
-          (hearsay_clock_offset_seconds and hearsay_clock_skewed == 1)
+          (hearsay_clock_offset_seconds and (hearsay_clock_skewed == 1 or abs(hearsay_clock_offset_seconds) > 2))
           * on (namespace, job, instance) group_left (hearsay_cluster, name, region) hearsay:node
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The clock of {{ $labels.name }} in cluster {{ $labels.hearsay_cluster }} is off by {{ $value | humanizeDuration }}, so the node is not ready."
+          summary: "The clock of {{ $labels.name }} in cluster {{ $labels.hearsay_cluster }} is off by {{ $value | humanizeDuration }}."
           runbook: docs/runbook.md#a-clock-is-wrong
 
-      # It takes two other clocks to outvote a wrong one. With fewer, the nodes only notice that they disagree.
-      - alert: HearsayClocksDisagree
+      # A lead lasts for twice its size. A node whose clock is behind sees one that does not exist.
+      - alert: HearsayLongLead
         expr: |
           max by (namespace, job, hearsay_cluster) (
-            (hearsay_clock_rejected_nodes > 0) * on (namespace, job, instance) group_left (hearsay_cluster) hearsay:node)
-          unless on (namespace, job, hearsay_cluster) (hearsay:node and on (namespace, job, instance) hearsay_clock_skewed == 1)
-        for: 5m
-        labels: {severity: critical}
+            (hearsay_clock_lead_seconds unless hearsay_clock_skewed == 1)
+            * on (namespace, job, instance) group_left (hearsay_cluster) hearsay:node) > 3 * 3600
+        for: 15m
+        labels: {severity: warning}
         annotations:
-          summary: "Nodes of cluster {{ $labels.hearsay_cluster }} reject each other's writes, because their clocks disagree."
-          runbook: docs/runbook.md#a-clock-is-wrong
+          summary: "The timestamps of cluster {{ $labels.hearsay_cluster }} are {{ $value | humanizeDuration }} ahead, so deleted data stays on disk."
+          runbook: docs/runbook.md#timestamps-are-ahead
 
       # What clients notice. These alerts often accompany one of those above, which then names the cause.
       - alert: HearsayReplicationLate

@@ -23,6 +23,7 @@ tests:
       - {series: 'hearsay_store_damaged{job="hearsay", instance="a"}', values: 0x30}
       - {series: 'hearsay_clock_skewed{job="hearsay", instance="a"}', values: 0x30}
       - {series: 'hearsay_clock_offset_seconds{job="hearsay", instance="a"}', values: 0.1x30}
+      - {series: 'hearsay_clock_lead_seconds{job="hearsay", instance="a"}', values: 3600-30x30}
       - {series: 'hearsay_stable_timestamp_age_seconds{job="hearsay", instance="a"}', values: 600x30}
       - {series: 'hearsay_http_request_duration_seconds_count{job="hearsay", instance="a", code="404"}', values: 0+100x30}
       - {series: 'hearsay_http_request_duration_seconds_count{job="hearsay", instance="a", code="503"}', values: 0+1x30}
@@ -165,26 +166,44 @@ tests:
           - {labels: '{alertname="HearsayDiskStalled", name="us-1"}', value: 1}
           - {labels: '{alertname="HearsayDiskSlow", name="eu-1"}', value: 1}
 
-  - name: a wrong clock that is outvoted for 20 minutes, and then only disagrees
+  - name: a wrong clock that is behind, and outvoted for 20 minutes
     interval: 1m
     input_series:
       - *a
       - *b
       - {series: 'hearsay_writable{job="hearsay", instance="a"}', values: 0x20 1x10}
       - {series: 'hearsay_clock_skewed{job="hearsay", instance="a"}', values: 1x20 0x10}
-      - {series: 'hearsay_clock_offset_seconds{job="hearsay", instance="a"}', values: 90x20 0x10}
-      - {series: 'hearsay_clock_rejected_nodes{job="hearsay", instance="b"}', values: 1x30}
+      - {series: 'hearsay_clock_offset_seconds{job="hearsay", instance="a"}', values: -86400x20 0x10}
+      - {series: 'hearsay_clock_lead_seconds{job="hearsay", instance="a"}', values: 86400x20 0x10}
     promql_expr_test:
       - {expr: *firing, eval_time: 20m, exp_samples: [{labels: '{alertname="HearsayClockWrong"}', value: 1}]}
-      - {expr: *firing, eval_time: 30m, exp_samples: [{labels: '{alertname="HearsayClocksDisagree"}', value: 1}]}
+      - {expr: *firing, eval_time: 30m, exp_samples: []}
     alert_rule_test:
       - alertname: HearsayClockWrong
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: critical, job: hearsay, instance: a, hearsay_cluster: shop, name: us-1, region: us}
             exp_annotations:
-              summary: The clock of us-1 in cluster shop is off by 1m 30s, so the node is not ready.
+              summary: The clock of us-1 in cluster shop is off by -1d 0h 0m 0s.
               runbook: docs/runbook.md#a-clock-is-wrong
+
+  - name: a lead of four hours that wears off
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - {series: 'hearsay_clock_lead_seconds{job="hearsay", instance="a"}', values: 14400-30x30}
+      - {series: 'hearsay_clock_lead_seconds{job="hearsay", instance="b"}', values: 14400-30x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 20m, exp_samples: [{labels: '{alertname="HearsayLongLead"}', value: 1}]}
+    alert_rule_test:
+      - alertname: HearsayLongLead
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: hearsay, hearsay_cluster: shop}
+            exp_annotations:
+              summary: The timestamps of cluster shop are 3h 50m 0s ahead, so deleted data stays on disk.
+              runbook: docs/runbook.md#timestamps-are-ahead
 
   - name: what clients notice
     interval: 1m

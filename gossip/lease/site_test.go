@@ -95,7 +95,7 @@ func (s *site) boot() {
 	s.boots++
 	s.booted = w.elapsed()
 	s.slept = 0
-	incarnation := store.Incarnation{Start: clock.Timestamp{Wall: int64(w.now)}, Nonce: uint32(s.boots)}
+	incarnation := store.Incarnation{Start: clock.Timestamp{Wall: clock.Time(w.now)}, Nonce: uint32(s.boots)}
 	s.own = store.Dot{Origin: store.Origin{Node: s.id, Incarnation: incarnation}}
 	s.waiting = nil
 	s.inbox = nil

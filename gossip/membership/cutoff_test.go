@@ -17,7 +17,7 @@ func originOf(id store.NodeID) store.Origin { return originFrom(id, 1) }
 
 // originFrom returns the origin of a node that began at the given wall time.
 func originFrom(id store.NodeID, wall int64) store.Origin {
-	return store.Origin{Node: id, Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: wall}}}
+	return store.Origin{Node: id, Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: clock.Time(wall)}}}
 }
 
 // remove forces the removal of gone, and returns the record of the first of them.
@@ -197,7 +197,7 @@ func TestCollectedOriginsSurviveInFull(t *testing.T) {
 	for seed := range uint64(10) {
 		w := grownNet(t, seed, 5)
 		for i, s := range w.sites {
-			s.resolved = clock.Timestamp{Wall: int64(100 + i)} // the highest of a remaining member is 103
+			s.resolved = clock.Timestamp{Wall: clock.Time(100 + i)} // the highest of a remaining member is 103
 		}
 		gone := w.sites[4]
 		w.remove(t, gone)
@@ -241,7 +241,7 @@ func TestNewcomerSetsNoCutoffForCollectedOrigins(t *testing.T) {
 func TestMaxTimestampIsAboveAllSurvivingWrites(t *testing.T) {
 	w := grownNet(t, 1, 4)
 	gone := w.sites[3]
-	high := clock.Timestamp{Wall: int64(time.Hour)}
+	high := clock.Timestamp{Wall: clock.Time(time.Hour)}
 	w.sites[2].lastTimestamp = high
 	removed := w.remove(t, gone)
 	if removed.MaxTimestamp.Compare(high) <= 0 {
@@ -316,27 +316,6 @@ func TestReporterRejectsWritesUntilTheNextEpoch(t *testing.T) {
 	}
 	if _, member := reporter.disk.Epoch.Member(gone.id); !member {
 		t.Errorf("%s was removed though a member had not reported", gone.id)
-	}
-}
-
-// Fenced members vote, but do not report.
-func TestFencedMembersAreRemovedTogether(t *testing.T) {
-	w := grownNet(t, 1, 5)
-	w.fenced = []store.NodeID{w.sites[2].id, w.sites[3].id, w.sites[4].id}
-	if !w.until(30*time.Second, func() bool { return w.removed(w.fenced[0]) }) {
-		t.Fatal("the fenced nodes are still members")
-	}
-	e := &w.sites[0].disk.Epoch
-	if len(e.Removed) != 3 {
-		t.Fatalf("Removed = %+v, want 3 members", e.Removed)
-	}
-	for _, r := range e.Removed {
-		if first := e.Removed[0]; r.Epoch != first.Epoch {
-			t.Errorf("%s was removed in epoch %d and %s in %d, want one epoch", first.Node, first.Epoch, r.Node, r.Epoch)
-		}
-	}
-	if last, _ := e.Cutoff(originOf(w.fenced[0])); last != 2 {
-		t.Errorf("%d writes survive, want 2, which a remaining member holds", last)
 	}
 }
 
@@ -443,32 +422,14 @@ func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 	}
 }
 
-func TestFenceHoldsForOneEpoch(t *testing.T) {
-	w := grownNet(t, 1, 3)
-	w.run(time.Minute) // the grantors settle
-	site := w.sites[2]
-	m := site.membership
-	epoch := site.disk.Epoch
-	m.SetFenced(true)
-	epoch.Number++
-	m.Receive(w.now, w.sites[0].id, &membership.Message{Step: membership.Decided, Value: epoch})
-	for _, other := range w.sites[:2] {
-		other.membership.Receive(w.now, site.id, &membership.Message{Step: membership.Decided, Value: epoch})
-	}
-	if w.until(20*time.Second, func() bool { return m.Epoch().Number > epoch.Number }) {
-		t.Fatal("a fenced node has asked for a new epoch")
-	}
-	m.SetFenced(false)
-	if !m.WasFenced() {
-		t.Fatal("the fence was forgotten before the next epoch")
-	}
-	if !site.disk.WasFenced {
-		t.Fatal("the fence is not on the disk")
-	}
-	if !w.until(20*time.Second, func() bool { return !m.WasFenced() }) {
-		t.Error("the fence still holds, because no further epoch was decided")
-	}
-	if !m.IsMember() {
-		t.Error("the node was removed after it had resumed")
+// Without a tombstone, the restore of a removed node's file could not tell a deleted key from one
+// that never arrived.
+func TestRemovalHoldsBackCollection(t *testing.T) {
+	at := func(wall clock.Time) clock.Timestamp { return clock.Timestamp{Wall: wall} }
+	epoch := membership.Epoch{Removed: []membership.Removed{{Node: "a", Resolved: at(10), MaxTimestamp: at(50)}}}
+	for _, tt := range []struct{ limit, want clock.Time }{{5, 5}, {49, 10}, {50, 50}} {
+		if got := epoch.StableLimit(at(tt.limit)); got != at(tt.want) {
+			t.Errorf("StableLimit(%d) = %d, want %d", tt.limit, got.Wall, tt.want)
+		}
 	}
 }

@@ -45,12 +45,12 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	}
 }
 
-// A member whose timestamps are an hour ahead raises the bounds that a removal records. They must
-// hold for as long as it stays, because the others may still get its writes, and fall when it goes.
-func TestBoundsFallWithTheMemberThatRaisedThem(t *testing.T) {
+// The timestamps that members must resolve after a removal are above the writes of a member that is
+// far ahead, also after that member is removed.
+func TestBoundsOutlastTheMemberThatRaisedThem(t *testing.T) {
 	w := grownNet(t, 1, 8)
 	ahead := w.sites[5]
-	high := clock.Timestamp{Wall: int64(time.Hour)}
+	high := clock.Timestamp{Wall: clock.Time(time.Hour)}
 	ahead.lastTimestamp = high
 	check := func(when string, low, high clock.Timestamp) {
 		t.Helper()
@@ -78,16 +78,11 @@ func TestBoundsFallWithTheMemberThatRaisedThem(t *testing.T) {
 	if !w.until(20*time.Second, func() bool { return w.allExclude(ids...) }) {
 		t.Fatalf("%v are still members", ids)
 	}
-	higher := clock.Timestamp{Wall: int64(2 * time.Hour)}
+	higher := clock.Timestamp{Wall: clock.Time(2 * time.Hour)}
 	check("after the grantors were replaced", high, higher)
 
-	w.remove(t, w.sites[7])
-	check("after the removal of another member", high, higher)
-
-	applied := clock.Timestamp{Wall: int64(time.Hour / 2)}
-	w.sites[3].lastTimestamp = applied
 	w.remove(t, ahead)
-	check("after the removal of the member that is ahead", applied, high)
+	check("after the removal of the member that is ahead", high, higher)
 }
 
 // A majority of a region's grantors is cut off just before the region gains another grantor. They
@@ -182,9 +177,11 @@ func TestReplacedGrantorIsOffline(t *testing.T) {
 	if !w.until(time.Minute, func() bool { return w.allInclude("b2") }) {
 		t.Fatal("b2 does not take the place of b")
 	}
-	w.fenced = []store.NodeID{"b2", "c"}
+	for _, id := range []store.NodeID{"b2", "c"} {
+		w.site(id).membership.Leave(w.now)
+	}
 	if !w.until(time.Minute, func() bool { return w.allExclude("b2", "c") }) {
-		t.Errorf("the fenced nodes are still members, because grantor b of %v counts as cut off", w.grantors().Grantors)
+		t.Errorf("b2 and c are still members, because grantor b of %v counts as cut off", w.grantors().Grantors)
 	}
 }
 

@@ -179,7 +179,7 @@ func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 // Only b accepts the proposal of a, while a accepts a proposal of c. Node b then completes the
 // proposal of a, so the MinTimestamp of a must remain in force throughout.
 func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
-	var last int64
+	var last clock.Time
 	timestamp := func() clock.Timestamp {
 		last++
 		return clock.Timestamp{Wall: last}
@@ -426,5 +426,25 @@ func TestInterruptedAdmissionIsRepeated(t *testing.T) {
 	}
 	if !hasSent(membership.Prepare) {
 		t.Errorf("no new ballot within %v", 2*cfg.RetryTimeout)
+	}
+}
+
+func TestLatestIsAboveEveryTimestampOfAnEpoch(t *testing.T) {
+	high := clock.Timestamp{Wall: 9, Logical: 1}
+	for name, field := range map[string]func(*membership.Epoch) *clock.Timestamp{
+		"the last admission":   func(e *membership.Epoch) *clock.Timestamp { return &e.MinTimestamp },
+		"an earlier admission": func(e *membership.Epoch) *clock.Timestamp { return &e.Members[1].Since },
+		"a removal":            func(e *membership.Epoch) *clock.Timestamp { return &e.Removed[1].MaxTimestamp },
+		"a loss of grantors":   func(e *membership.Epoch) *clock.Timestamp { return &e.GrantorSets[1].MinResolved },
+		"a recovery":           func(e *membership.Epoch) *clock.Timestamp { return &e.Recovery.Timestamp },
+	} {
+		e := epochOf(2, "a", "a", "b")
+		e.Members[0].Since = clock.Timestamp{Wall: 9}
+		e.Removed = make([]membership.Removed, 2)
+		e.GrantorSets = make([]membership.GrantorSet, 2)
+		*field(&e) = high
+		if got := e.Latest(); got != high {
+			t.Errorf("Latest = %v, want %v, the timestamp of %s", got, high, name)
+		}
 	}
 }

@@ -18,7 +18,7 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 		plain := make([]clock.Timestamp, n)
 		for round := range int64(50) {
 			unit := round/4 + random.Int64N(3) // time advances slowly, and not always forwards
-			c := clock.Timestamp{Wall: unit*lagUnit + random.Int64N(3), Logical: random.Uint32N(2)}
+			c := clock.Timestamp{Wall: clock.Time(unit)*lagUnit + clock.Time(random.Int64N(3)), Logical: random.Uint32N(2)}
 			before := marks{units: slices.Clone(m.units), exact: slices.Clone(m.exact)}
 			want := slices.Clone(plain)
 			var rose bool

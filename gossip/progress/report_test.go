@@ -2,6 +2,7 @@ package progress
 
 import (
 	"testing"
+	"time"
 
 	"hearsay/clock"
 )
@@ -12,9 +13,9 @@ func TestLagsRoundDown(t *testing.T) {
 	const nothing = -1
 	tests := []struct {
 		name      string
-		complete  int64 // the true timestamp
-		firstHop  int64 // what the receiver of the report learns
-		secondHop int64 // what the next node learns from that receiver
+		complete  clock.Time // the true timestamp
+		firstHop  clock.Time // what the receiver of the report learns
+		secondHop clock.Time // what the next node learns from that receiver
 	}{
 		{"no lag", now, now, now},
 		{"ahead of the sender", now + 5*lagUnit, now, now},
@@ -30,8 +31,8 @@ func TestLagsRoundDown(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			complete := tt.complete
-			for i, want := range []int64{tt.firstHop, tt.secondHop} {
-				table := tableOf([]int64{0, complete, 0}, []int64{0, 0, 0})
+			for i, want := range []clock.Time{tt.firstHop, tt.secondHop} {
+				table := tableOf([]clock.Time{0, complete, 0}, []clock.Time{0, 0, 0})
 				table.closed.Wall = now
 				lags := table.Report().Lags
 				if len(lags) != 2 {
@@ -40,7 +41,7 @@ func TestLagsRoundDown(t *testing.T) {
 				if lag(lags, 0) != lagUnknown || lag(lags, 2) != lagUnknown {
 					t.Fatalf("the lags are %x, want the first and the last to be unknown", lags)
 				}
-				got := int64(nothing)
+				got := clock.Time(nothing)
 				if step := lag(lags, 1); step != lagUnknown {
 					got = now - lagSteps[step]*lagUnit
 				}
@@ -67,12 +68,40 @@ func TestReportPromisesOnlyWhatIsClosed(t *testing.T) {
 		{"never", clock.Timestamp{}, lagUnknown},
 	}
 	for _, tt := range tests {
-		table := tableOf([]int64{closed.Wall, 0}, []int64{0, 0})
+		table := tableOf([]clock.Time{closed.Wall, 0}, []clock.Time{0, 0})
 		table.closed = closed
 		table.self = 1
 		table.raise(1, tt.complete)
 		if got := lag(table.Report().Lags, 1); got != tt.want {
 			t.Errorf("%s: own lag is step %d, want %d", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestLowerWeakensAClaim(t *testing.T) {
+	const second = clock.Time(time.Second)
+	resolved, closed := clock.Timestamp{Wall: 9 * second, Logical: 1}, clock.Timestamp{Wall: 10 * second, Logical: 2}
+	for _, tt := range []struct {
+		name             string
+		by               time.Duration
+		resolved, closed clock.Timestamp
+	}{
+		{"the receiver is not behind", 0, resolved, closed},
+		{"it is behind", 2 * time.Second, clock.Timestamp{Wall: 7 * second}, clock.Timestamp{Wall: 8 * second}},
+		{"no timestamp becomes negative", time.Hour, clock.Timestamp{}, clock.Timestamp{}},
+	} {
+		shared := &Report{Closed: closed}
+		claim, short := Claim{Resolved: resolved, Report: shared}, Claim{Resolved: resolved}
+		claim.Lower(tt.by)
+		short.Lower(tt.by)
+		if claim.Resolved != tt.resolved || claim.Report.Closed != tt.closed {
+			t.Errorf("%s: resolved %v and closed %v, want %v and %v", tt.name, claim.Resolved, claim.Report.Closed, tt.resolved, tt.closed)
+		}
+		if short.Resolved != tt.resolved || short.Report != nil {
+			t.Errorf("%s: a claim without a report became %+v, want only %v resolved", tt.name, short, tt.resolved)
+		}
+		if shared.Closed != closed {
+			t.Errorf("%s: Lower has changed the report, which other receivers share", tt.name)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (t *Table) Count(v *Votes) {
 // Stabilize raises the stable timestamp to the lowest resolved timestamp of any member, but no
 // higher than latest, and rounded down to a multiple of step nanoseconds. It reports whether the
 // timestamp rose.
-func (t *Table) Stabilize(latest clock.Timestamp, step int64) bool {
+func (t *Table) Stabilize(latest clock.Timestamp, step clock.Time) bool {
 	t.NoteResolved(t.self, t.own)
 	t.votes = nil
 	goal := floor(clock.Earlier(latest, t.own), step)
@@ -85,6 +85,6 @@ func (t *Table) vote(at clock.Timestamp) *Votes {
 }
 
 // floor rounds c down to a multiple of step.
-func floor(c clock.Timestamp, step int64) clock.Timestamp {
+func floor(c clock.Timestamp, step clock.Time) clock.Timestamp {
 	return clock.Timestamp{Wall: c.Wall / step * step}
 }

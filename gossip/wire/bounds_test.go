@@ -14,6 +14,7 @@ import (
 
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
@@ -288,37 +289,37 @@ func TestAppendAtBounds(t *testing.T) {
 		})},
 		{"expires", 0, -1, entry(func(e *store.Entry, n int) { e.Expires = int64(n) })},
 		{"seq", 1, 0, entry(func(e *store.Entry, n int) { e.Seq = uint64(n) })},
-		{"wall of a version", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Timestamp.Wall = int64(n) })},
-		{"wall of an incarnation", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Origin.Incarnation.Start.Wall = int64(n) })},
+		{"wall of a version", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Timestamp.Wall = clock.Time(n) })},
+		{"wall of an incarnation", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Origin.Incarnation.Start.Wall = clock.Time(n) })},
 		{"request", store.MaxRequest, store.MaxRequest + 1, entry(func(e *store.Entry, n int) { e.Request = textOf(n) })},
 		{"context versions", store.MaxContextVersions, store.MaxContextVersions + 1, entry(func(e *store.Entry, n int) {
 			e.Context.Versions = versionsOf(n)
 		})},
 		{"wall of a context version", 0, -1, entry(func(e *store.Entry, n int) {
 			e.Context.Versions = versionsOf(1)
-			e.Context.Versions[0].Timestamp.Wall = int64(n)
+			e.Context.Versions[0].Timestamp.Wall = clock.Time(n)
 		})},
 		{"node id of an original version", store.MaxNodeID, store.MaxNodeID + 1, entry(func(e *store.Entry, n int) {
 			e.Restored = &store.Restoration{Original: store.Version{Origin: store.Origin{Node: store.NodeID(textOf(n))}}}
 		})},
-		{"wall of context through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.Through.Wall = int64(n) })},
-		{"wall of context maybe through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.MaybeThrough.Wall = int64(n) })},
+		{"wall of context through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.Through.Wall = clock.Time(n) })},
+		{"wall of context maybe through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.MaybeThrough.Wall = clock.Time(n) })},
 		{"bookmark dots", store.MaxDots, store.MaxDots + 1, entry(func(e *store.Entry, n int) { e.Bookmark.Dots = seenDots(n) })},
 		{"wall of a bookmark dot", 0, -1, entry(func(e *store.Entry, n int) {
 			e.Bookmark.Dots = seenDots(1)
-			e.Bookmark.Dots[0].Timestamp.Wall = int64(n)
+			e.Bookmark.Dots[0].Timestamp.Wall = clock.Time(n)
 		})},
-		{"wall of bookmark through", 0, -1, entry(func(e *store.Entry, n int) { e.Bookmark.Through.Wall = int64(n) })},
-		{"wall of bookmark stable", 0, -1, entry(func(e *store.Entry, n int) { e.Bookmark.Stable.Wall = int64(n) })},
+		{"wall of bookmark through", 0, -1, entry(func(e *store.Entry, n int) { e.Bookmark.Through.Wall = clock.Time(n) })},
+		{"wall of bookmark stable", 0, -1, entry(func(e *store.Entry, n int) { e.Bookmark.Stable.Wall = clock.Time(n) })},
 		{"wall clock of a status", 0, -1, func(n int) gossip.Message { return &gossip.Status{Wall: int64(n)} }},
 		{"wall of a row", 0, -1, func(n int) gossip.Message {
 			batch := singleWrite()
-			batch.Rows[0].Timestamp.Wall = int64(n)
+			batch.Rows[0].Timestamp.Wall = clock.Time(n)
 			return batch
 		}},
 		{"wall of a stable timestamp", 0, -1, func(n int) gossip.Message {
 			s := &gossip.Status{}
-			s.Facts.Stable.Wall = int64(n)
+			s.Facts.Stable.Wall = clock.Time(n)
 			return s
 		}},
 		{"rows", 1, 0, func(n int) gossip.Message {
@@ -376,7 +377,7 @@ func TestAppendAtBounds(t *testing.T) {
 		{"rates of fetched dots", 2, 3, func(n int) gossip.Message {
 			return &gossip.Fetching{Writes: twoDots(1), Rates: make([]uint64, n)}
 		}},
-		{"wall of a closed timestamp", 0, -1, report(func(r *progress.Report, n int) { r.Closed.Wall = int64(n) })},
+		{"wall of a closed timestamp", 0, -1, report(func(r *progress.Report, n int) { r.Closed.Wall = clock.Time(n) })},
 		{"lags", maxLags, maxLags + 1, report(func(r *progress.Report, n int) {
 			r.Lags = make([]byte, n)
 		})},
@@ -386,7 +387,8 @@ func TestAppendAtBounds(t *testing.T) {
 			v.Have = make([]byte, n)
 		})},
 		{"minimum of stable votes", 1, 0, stableVotes(func(v *progress.Votes, n int) { v.Have = make([]byte, n) })},
-		{"wall of stable votes", 0, -1, stableVotes(func(v *progress.Votes, n int) { v.At.Wall = int64(n) })},
+		{"end of a lead", 0, -1, func(n int) gossip.Message { return &gossip.Status{Hash: 1, Facts: gossip.Facts{LeadEnd: int64(n)}} }},
+		{"wall of stable votes", 0, -1, stableVotes(func(v *progress.Votes, n int) { v.At.Wall = clock.Time(n) })},
 		{"minimum of step", int(membership.Prepare), 0, func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
@@ -438,15 +440,15 @@ func TestAppendAtBounds(t *testing.T) {
 			m.Held[0].Through = uint64(n)
 		})},
 		{"wall of a removed member's resolved", 0, -1, decision(func(m *membership.Message, n int) {
-			m.Value.Removed[0].Resolved.Wall = int64(n)
+			m.Value.Removed[0].Resolved.Wall = clock.Time(n)
 		})},
 		{"wall of a removed member's maximum", 0, -1, decision(func(m *membership.Message, n int) {
-			m.Value.Removed[0].MaxTimestamp.Wall = int64(n)
+			m.Value.Removed[0].MaxTimestamp.Wall = clock.Time(n)
 		})},
 		{"number of an epoch", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Number = uint64(n) })},
 		{"nonce of a cluster", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Cluster = uint64(n) })},
 		{"proposer", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Proposer = store.NodeID(textOf(n)) })},
-		{"wall of a minimum timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Value.MinTimestamp.Wall = int64(n) })},
+		{"wall of a minimum timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Value.MinTimestamp.Wall = clock.Time(n) })},
 		{"members", wire.MaxMembers, wire.MaxMembers + 1, func(n int) gossip.Message { return decided(n) }},
 		{"minimum of members", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members = m.Value.Members[:n] })},
 		{"members in order", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members[1].Node = m.Value.Members[n].Node })},
@@ -468,12 +470,12 @@ func TestAppendAtBounds(t *testing.T) {
 		{"tiebreaker", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) {
 			m.Tiebreaker = store.NodeID(textOf(n))
 		})},
-		{"wall of grants expired", 0, -1, decision(func(m *membership.Message, n int) { m.GrantsExpired.Wall = int64(n) })},
+		{"wall of grants expired", 0, -1, decision(func(m *membership.Message, n int) { m.GrantsExpired.Wall = clock.Time(n) })},
 		{"wall of a region's minimum", 0, -1, decision(func(m *membership.Message, n int) {
-			m.Value.GrantorSets[0].MinResolved.Wall = int64(n)
+			m.Value.GrantorSets[0].MinResolved.Wall = clock.Time(n)
 		})},
-		{"wall of a report", 0, -1, decision(func(m *membership.Message, n int) { m.Timestamp.Wall = int64(n) })},
-		{"wall of a resolved timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Resolved.Wall = int64(n) })},
+		{"wall of a report", 0, -1, decision(func(m *membership.Message, n int) { m.Timestamp.Wall = clock.Time(n) })},
+		{"wall of a resolved timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Resolved.Wall = clock.Time(n) })},
 		{"proposer of a tag's holder set", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
 			return &gossip.Status{Tag: lease.Tag{Granted: lease.ID{Number: 1, Proposer: store.NodeID(textOf(n))}}}
 		}},
@@ -494,7 +496,7 @@ func TestAppendAtBounds(t *testing.T) {
 		{"node id of an unreachable node", 1, 0, reply(func(m *lease.Message, n int) {
 			m.Unreachable = []store.NodeID{store.NodeID(textOf(n))}
 		})},
-		{"wall of a member", 0, -1, decision(func(m *membership.Message, n int) { m.Value.Members[1].Since.Wall = int64(n) })},
+		{"wall of a member", 0, -1, decision(func(m *membership.Message, n int) { m.Value.Members[1].Since.Wall = clock.Time(n) })},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/gossip"
 	"hearsay/gossip/wire"
 )
 
@@ -87,6 +88,17 @@ func TestGolden(t *testing.T) {
 				t.Errorf("Decode = %+v, want %+v", back, m)
 			}
 		})
+	}
+}
+
+// A node of release 0.2.0 says in its status whether it is fenced. Receivers ignore that field.
+func TestGoldenStatusOfAFencedNode(t *testing.T) {
+	got, err := wire.Decode(readGolden(t, "status-fenced")[prefixLen:])
+	if err != nil {
+		t.Fatalf("Decode: %v", err)
+	}
+	if want := (&gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0)}}); !reflect.DeepEqual(got, want) {
+		t.Errorf("Decode = %+v, want %+v", got, want)
 	}
 }
 

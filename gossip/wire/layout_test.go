@@ -131,6 +131,7 @@ const (
 	factsNeedsSnapshot
 	factsFenced
 	factsBatches
+	factsLeadEnd
 )
 
 // The fields of a progress report.

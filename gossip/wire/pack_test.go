@@ -99,7 +99,7 @@ func extended(body any, more ...any) any {
 // layout_test.go names their fields.
 var (
 	packedOrigin   = fields{"a", 1, 0, 0}
-	packedFacts    = fields{0, 0, 0, 0, 0, true, true, true}
+	packedFacts    = fields{0, 0, 0, 0, 0, true, true, true, 9}
 	packedContext  = fields{3, 0, 4, 0, list{fields{0, 5, 0}, fields{1, 6, 0}}}
 	packedBookmark = fields{3, 0, 2, 0, list{fields{0, 2, 5, 0}, fields{1, 3, 6, 0}}}
 	packedEntry    = fields{nil, "ns", "one", []byte("1"), nil, 0, nil, nil, nil}

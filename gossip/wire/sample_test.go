@@ -20,7 +20,7 @@ import (
 const baseSecond = 1_760_000_000 // the Unix time to which the timestamps of the samples are relative
 
 func at(offset int64, logical uint32) clock.Timestamp {
-	return clock.Timestamp{Wall: baseSecond*1e9 + offset, Logical: logical}
+	return clock.Timestamp{Wall: clock.Time(baseSecond*1e9 + offset), Logical: logical}
 }
 
 func origin(node store.NodeID) store.Origin {
@@ -283,7 +283,7 @@ func samples() map[string]gossip.Message {
 		"snapshot-page-last":        &gossip.SnapshotPage{Number: 7, From: mixed.Entries[3].Key, Entries: mixed.Entries[3:]},
 		"log-truncated":             &gossip.LogTruncated{Vector: vectorOf(2)},
 		"status-needs-snapshot":     &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), NeedsSnapshot: true}},
-		"status-fenced":             &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), Fenced: true}},
+		"status-lead":               &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), LeadEnd: int64(at(7200, 0).Wall)}},
 		"lease-reply":               leaseReply(),
 		"lease-request":             renewal,
 		"membership-grants-expired": promise,
@@ -304,7 +304,7 @@ func samples() map[string]gossip.Message {
 			Hash:        math.MaxUint64,
 			RequestFull: true,
 			Facts:       facts(),
-			Wall:        at(2, 0).Wall,
+			Wall:        int64(at(2, 0).Wall),
 		},
 		"status-receiver-closed": &gossip.Status{Full: true, Hash: 1, Facts: facts(), ReceiverClosed: at(5, 1)},
 		"status-closed": &gossip.Status{

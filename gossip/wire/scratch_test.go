@@ -28,7 +28,7 @@ func TestDecoderFreesLargeTables(t *testing.T) {
 			batch.Entries = append(batch.Entries, entry(i))
 		}
 		for i := range many {
-			batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i % entries, Timestamp: clock.Timestamp{Wall: int64(i + 1)}})
+			batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i % entries, Timestamp: clock.Timestamp{Wall: clock.Time(i + 1)}})
 		}
 		frame, err := NewEncoder().Append(nil, batch)
 		if err != nil {

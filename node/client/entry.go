@@ -44,6 +44,8 @@ type HeldEntry struct {
 	// Through is a timestamp such that the writer had seen every version of the key up to it, in
 	// addition to those in Replaced. It is empty if there is no such timestamp.
 	Through string `json:"replaced_through"`
+	// ThroughAt is the date of Through. Nodes of release 0.2 leave it zero.
+	ThroughAt time.Time `json:"replaced_through_at,omitzero"`
 	// Doubtful is true if the writer may have seen more versions than Replaced and Through account
 	// for.
 	Doubtful bool `json:"replaced_doubtful"`
@@ -54,7 +56,7 @@ type HeldEntry struct {
 	// OutOfOrder is true if the entry arrived before earlier writes of the same node.
 	OutOfOrder bool      `json:"ahead"`
 	From       string    `json:"from,omitempty"`   // name of the sender
-	Arrived    time.Time `json:"arrived,omitzero"` // time of arrival, by this node's clock
+	Arrived    time.Time `json:"arrived,omitzero"` // time of arrival; never before Write.At
 }
 
 // WrittenHere is the HeldEntry.Path of the node's own writes.
@@ -67,6 +69,9 @@ type Conflicts struct {
 }
 
 // A Conflict is two writes to a key, each made at a node that did not have the other write.
+//
+// The loser has the lower version, unless it is the write of a removed node that a restore has
+// skipped. Its clock may have been wrong then, and Loser.At is at most Winner.At.
 type Conflict struct {
 	Namespace string `json:"namespace"` // the namespace's id
 	Title     string `json:"title"`     // the namespace's title, or empty if unknown
@@ -90,7 +95,7 @@ type Write struct {
 	Node    store.NodeID `json:"node"`
 	Name    string       `json:"name"` // the node's name, or empty if unknown
 	Region  string       `json:"region"`
-	At      time.Time    `json:"at"` // time of the write, by the clock of the node that accepted it
+	At      time.Time    `json:"at"` // time of the write, as the responding node dates its version
 }
 
 // Writer returns the name of the node that accepted the write, or its id if the name is unknown.

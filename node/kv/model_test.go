@@ -178,7 +178,7 @@ func (r replica) act(t *testing.T, rng *rand.Rand, history []action, now int) (a
 		ws, err = v.DeleteNamespace(a.id)
 	}
 	for _, w := range ws {
-		version := store.Version{Timestamp: clock.Timestamp{Wall: int64(now)}}
+		version := store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(now)}}
 		a.entries = append(a.entries, &store.Entry{Key: w.Key, Value: w.Value, Tombstone: w.Delete, Version: version})
 	}
 	return a, err == nil

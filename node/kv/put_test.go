@@ -222,14 +222,13 @@ func TestTTLCountsFromTheClock(t *testing.T) {
 	}
 }
 
-// The view was made while the clock was a day ahead, and the clock has been corrected since.
-func TestTTLIgnoresTheClockOfTheView(t *testing.T) {
+// The wall clock has been set back by a day, which the node does not believe.
+func TestTTLCountsFromTheTimeOfDay(t *testing.T) {
 	v := viewOf(t, apitest.New(t))
 	view := *v.ReadView
-	view.Wall = v.Now.Wall + int64(24*time.Hour)
-	view.Clock = v.Now
-	corrected := &kv.View{Now: v.Now, ReadView: &view}
-	if w, err := corrected.Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"}); err != nil || w.Expires != epoch+60 {
+	view.Clock.Wall -= int64(24 * time.Hour)
+	setBack := &kv.View{Now: view.Clock, ReadView: &view}
+	if w, err := setBack.Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"}); err != nil || w.Expires != epoch+60 {
 		t.Errorf("Put(k) expires %d, %v, want %d", w.Expires, err, epoch+60)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/client"
@@ -93,13 +94,20 @@ func (s *Server) saveBackup(w io.Writer) error {
 // batchWait is how long a backup waits for the writes that other regions have not sent yet.
 const batchWait = 3 * time.Second
 
+// clusterTime returns the node's cluster time.
+func (s *Server) clusterTime() clock.Time {
+	v := s.View()
+	defer v.Close()
+	return v.Time()
+}
+
 // awaitBatches asks the other regions to send now the writes that batched propagation holds back,
 // and waits up to batchWait for them.
 func (s *Server) awaitBatches() {
 	if s.cfg.Node.Propagation != node.Batched {
 		return
 	}
-	began := s.cfg.Clock.Read().Wall
+	began := s.clusterTime()
 	// After a timeout, the backup's header says how far it is behind.
 	_ = s.awaitView(context.Background(), batchWait, errNoData, func(v *node.ReadView) (bool, error) {
 		s.Flush()

@@ -124,7 +124,7 @@ type visibility struct {
 
 type arrivedWrite struct {
 	histogram prometheus.Observer
-	written   int64 // wall time of the write's timestamp
+	written   int64 // the time of day at which the write was made
 }
 
 // maxSourceRegions limits the number of regions that get a histogram of their own. Further regions,
@@ -157,13 +157,13 @@ func (v *visibility) add(a node.Arrival, region string) {
 		histogram = v.histograms.WithLabelValues(labelValue(region))
 		v.byRegion[region] = histogram
 	}
-	v.arrived = append(v.arrived, arrivedWrite{histogram: histogram, written: a.Version.Timestamp.Wall})
+	v.arrived = append(v.arrived, arrivedWrite{histogram: histogram, written: a.Wall - int64(a.Age)})
 }
 
-// published records that the writes of the current step became readable at the given wall time.
+// published records that the writes of the current step became readable at the given time of day.
 func (v *visibility) published(wall int64) {
 	for _, w := range v.arrived {
-		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the writer's clock may be ahead
+		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the clock may have been set back
 		w.histogram.Observe(seconds)
 	}
 	v.arrived = v.arrived[:0]

@@ -18,12 +18,11 @@ func TestVisibilityByRegion(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	v := newVisibility(promauto.With(registry))
 	arrive := func(region string, path gossip.Path, written time.Duration) {
-		a := node.Arrival{Via: gossip.Via{Path: path}}
-		a.Version.Timestamp.Wall = int64(written)
-		v.add(a, region)
+		const at = 11 * time.Second
+		v.add(node.Arrival{Wall: int64(at), Age: at - written, Via: gossip.Via{Path: path}}, region)
 	}
 	arrive("eu", gossip.PathFresh, 8*time.Second)
-	arrive("eu", gossip.PathPull, 11*time.Second) // the writer's clock is ahead
+	arrive("eu", gossip.PathPull, 11*time.Second) // the clock is then set back
 	arrive("eu", gossip.PathSnapshot, 0)
 	arrive("\xff", gossip.PathRelay, 9*time.Second)
 	arrive("", gossip.PathRelay, 9*time.Second)

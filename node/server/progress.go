@@ -110,7 +110,7 @@ func (p *progress) observeMembers(old *progress, self store.NodeID, now clock.Re
 			// Estimate when the member became unreachable. Its stream breaks only some time after a
 			// partition begins, but the timestamp up to which this node has all of its writes stops
 			// advancing at once.
-			silence := time.Duration(now.Wall - m.Complete.Wall)
+			silence := time.Duration(now.Wall - p.Lead.Date(m.Complete.Wall))
 			p.unreachable[m.Node] = now.Mono - min(max(silence, 0), maxDetection)
 		default:
 			p.unreachable[m.Node] = now.Mono

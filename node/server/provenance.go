@@ -55,7 +55,7 @@ func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, er
 func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 	excerpt := node.ExcerptOf(e, node.LongExcerpt)
 	held := &client.HeldEntry{
-		Write:    s.describeWrite(e.Version),
+		Write:    s.describeWrite(v, e.Version),
 		State:    "live",
 		Bytes:    excerpt.Bytes,
 		Begins:   excerpt.Prefix,
@@ -65,7 +65,10 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		Doubtful: !e.Context.MaybeThrough.IsZero(),
 	}
 	if e.Restored != nil {
-		held.Original = new(s.describeWrite(e.Restored.Original))
+		held.Original = new(s.describeWrite(v, e.Restored.Original))
+	}
+	if through := e.Context.Through; !through.IsZero() {
+		held.ThroughAt = v.Date(through)
 	}
 	if e.Expires != 0 {
 		held.Expires = time.Unix(e.Expires, 0).UTC()
@@ -77,7 +80,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		held.State = "expired"
 	}
 	for i, r := range e.Context.Versions {
-		held.Replaced[i] = s.describeWrite(r)
+		held.Replaced[i] = s.describeWrite(v, r)
 	}
 
 	if e.Version.Origin.Node == s.identity.Node {
@@ -89,19 +92,22 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		held.Path = string(a.Via.Path)
 		held.OutOfOrder = a.Via.OutOfOrder
 		held.From = s.names.label(a.Via.From)
-		held.Arrived = time.Unix(0, a.Wall).UTC()
+		held.Arrived = held.Write.At.Add(a.Age) // the clock may have been wrong at the arrival
 	}
 	return held
 }
 
-func (s *Server) describeWrite(v store.Version) client.Write {
-	writer := s.names.lookup(v.Origin.Node)
+func (s *Server) describeWrite(v *kv.View, version store.Version) client.Write {
+	writer := s.names.lookup(version.Origin.Node)
+	if removal, removed := v.ReadView.Epoch.WasRemoved(writer.ID); removed && writer.Name == "" {
+		writer.Name, writer.Region = removal.Name, removal.Region
+	}
 	return client.Write{
-		Version: v.String(),
+		Version: version.String(),
 		Node:    writer.ID,
 		Name:    writer.Name,
 		Region:  writer.Region,
-		At:      time.Unix(0, v.Timestamp.Wall).UTC(),
+		At:      v.Date(version.Timestamp),
 	}
 }
 
@@ -123,9 +129,12 @@ func (s *Server) Conflicts() []client.Conflict {
 			Namespace: c.Key.Namespace,
 			Title:     title,
 			Key:       c.Key.Name,
-			Loser:     client.Update{Write: s.describeWrite(c.Loser), Excerpt: c.LoserExcerpt},
-			Winner:    client.Update{Write: s.describeWrite(c.Winner), Excerpt: c.WinnerExcerpt},
+			Loser:     client.Update{Write: s.describeWrite(v, c.Loser), Excerpt: c.LoserExcerpt},
+			Winner:    client.Update{Write: s.describeWrite(v, c.Winner), Excerpt: c.WinnerExcerpt},
 			Doubtful:  c.Uncertain,
+		}
+		if loser, winner := &conflicts[i].Loser, &conflicts[i].Winner; loser.At.After(winner.At) {
+			loser.At = winner.At // see client.Conflict
 		}
 	}
 	return conflicts

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
-	"io"
 	"math"
 	"net/http/httptest"
 	"os"
@@ -18,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/wire"
 	"hearsay/node"
@@ -66,17 +64,24 @@ func TestReleases(t *testing.T) {
 	}
 	for _, path := range archives {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".zip"), func(t *testing.T) {
-			dir := t.TempDir()
-			archive := noError(zip.OpenReader(path))(t)
-			if err := errors.Join(os.CopyFS(dir, archive), archive.Close()); err != nil {
-				t.Fatal(err)
-			}
+			dir := unzip(t, path)
 			t.Run("state", func(t *testing.T) { checkState(t, dir) })
 			t.Run("data", func(t *testing.T) { checkData(t, dir) })
 			t.Run("backup", func(t *testing.T) { checkBackup(t, dir) })
 			t.Run("frames", func(t *testing.T) { checkFrames(t, dir) })
 		})
 	}
+}
+
+// unzip returns a temporary directory with the files of the archive at path.
+func unzip(t *testing.T, path string) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	archive := noError(zip.OpenReader(path))(t)
+	if err := errors.Join(os.CopyFS(dir, archive), archive.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }
 
 // checkState looks for fields that were renamed or removed. Nodes store their state as JSON, so a
@@ -109,10 +114,13 @@ func checkBackup(t *testing.T, dir string) {
 	cfg.Cluster = fixtureCluster
 	s := open(t, cfg)
 	awaitReady(t, s)
-	backup := bytes.NewReader(readFixture(t, dir, fixtureBackup))
-	noError(adminOf(t, s).Restore(t.Context(), backup, client.RestoreOptions{Wait: client.MaxWait}))(t)
+	restore(t, s, readFixture(t, dir, fixtureBackup))
 	checkContents(t, clientOf(t, s), dir)
 }
+
+// fencedStatus is the golden frame of a status with the flag "fenced". This build must understand
+// it, but never sends it.
+const fencedStatus = "0000001c03039690000197cf186cc6acd4b0000300000000c2c3c0c037fdf682"
 
 // checkFrames decodes each frame and encodes it again. The result must be the same, because this
 // build also has to send messages that the release understands.
@@ -130,6 +138,10 @@ func checkFrames(t *testing.T, dir string) {
 			got = noError(wire.NewEncoder().AppendHello(got, hello))(t)
 		} else {
 			message := noError(wire.Decode(frame))(t)
+			if fenced := noError(hex.DecodeString(fencedStatus))(t); bytes.HasPrefix(want[len(got):], fenced) {
+				got = append(got, fenced...)
+				continue
+			}
 			got = noError(wire.NewEncoder().Append(got, message))(t)
 		}
 		if !bytes.HasPrefix(want, got) {
@@ -186,16 +198,6 @@ func checkContents(t *testing.T, c *client.Client, dir string) {
 	}
 }
 
-// lastYear is the clock with which fixtures are written, so that they are not in the future for a
-// machine whose clock is a little late.
-type lastYear struct{ server.SystemClock }
-
-func (c lastYear) Read() clock.Reading {
-	r := c.SystemClock.Read()
-	r.Wall -= int64(365 * 24 * time.Hour)
-	return r
-}
-
 func writeFixtures(t *testing.T, path string) {
 	if _, err := os.Stat(path); err == nil {
 		t.Fatalf("%s exists, and the fixtures of a release never change: raise the number in node/server/version first", path)
@@ -206,7 +208,9 @@ func writeFixtures(t *testing.T, path string) {
 			t.Fatal(err)
 		}
 	}
-	save(fixtureKey, []byte("the-cluster-key-of-the-fixtures-is-no-secret\n"))
+	saveClusterKey(t, dir)
+	// The fixtures must not be in the future for a machine whose clock is a little late.
+	lastYear := clockAt(time.Now().AddDate(-1, 0, 0))
 	session := &client.Session{}
 	put := func(s *server.Server, key string, value []byte, opts ...client.WriteOption) {
 		c := clientOf(t, s)
@@ -221,7 +225,7 @@ func writeFixtures(t *testing.T, path string) {
 		}
 	}
 
-	first, second := openFixtureNodes(t, dir, lastYear{server.NewSystemClock()})
+	first, second := createFixtureNodes(t, dir, lastYear)
 	noError(clientOf(t, first).Account().CreateNamespace(t.Context(), fixtureNamespace))(t)
 	put(first, "plain", []byte("overwritten"))
 	put(first, "deleted", []byte("gone"))
@@ -230,16 +234,14 @@ func writeFixtures(t *testing.T, path string) {
 	stop(first, second)
 
 	// Pebble has moved the earlier writes to tables, and keeps the following ones in its log.
-	first, second = openFixtureNodes(t, dir, lastYear{server.NewSystemClock()})
+	first, second = openFixtureNodes(t, dir, lastYear)
 	put(second, "plain", []byte("\x00binary\xff"))
 	put(first, "expires", []byte("later"), client.ExpireAt(time.Unix(math.MaxInt32, 0)),
 		client.Metadata(json.RawMessage(`{"tags":["a","b"]}`)))
 	noError(clientOf(t, first).Delete(t.Context(), fixtureNamespace, "deleted"))(t)
 	save(fixtureBookmark, []byte(session.Bookmark))
 	save(fixtureContents, noError(json.Marshal(readContents(t, clientOf(t, first))))(t))
-	backup := noError(adminOf(t, first).Backup(t.Context()))(t)
-	save(fixtureBackup, noError(io.ReadAll(backup))(t))
-	backup.Close()
+	save(fixtureBackup, backupOf(t, first))
 	stop(first, second)
 
 	save(fixtureState, noError(json.Marshal(savedState(t, dir)))(t))
@@ -259,8 +261,26 @@ func writeFixtures(t *testing.T, path string) {
 	}
 }
 
+func saveClusterKey(t *testing.T, dir string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, fixtureKey), []byte("the-cluster-key-of-the-fixtures-is-no-secret\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // openFixtureNodes starts the two nodes in dir, and waits until they are ready.
 func openFixtureNodes(t *testing.T, dir string, c server.Clock) (first, second *server.Server) {
+	t.Helper()
+	return startFixtureNodes(t, dir, c, false)
+}
+
+// createFixtureNodes is like openFixtureNodes, but lets the nodes create a cluster.
+func createFixtureNodes(t *testing.T, dir string, c server.Clock) (first, second *server.Server) {
+	t.Helper()
+	return startFixtureNodes(t, dir, c, true)
+}
+
+func startFixtureNodes(t *testing.T, dir string, c server.Clock, mayCreate bool) (first, second *server.Server) {
 	t.Helper()
 	start := func(name string, seeds ...string) *server.Server {
 		cfg := config(filepath.Join(dir, name), seeds...)
@@ -268,9 +288,7 @@ func openFixtureNodes(t *testing.T, dir string, c server.Clock) (first, second *
 		cfg.Name = name
 		cfg.Clock = c
 		cfg.Security.ClusterKey = filepath.Join(dir, fixtureKey)
-		// Only the writer of the fixtures may create a cluster.
-		_, writing := c.(lastYear)
-		cfg.Node.Bootstrap = cfg.Node.Bootstrap && writing
+		cfg.Node.Bootstrap = cfg.Node.Bootstrap && mayCreate
 		return open(t, cfg)
 	}
 	first = start(fixtureFirst)

@@ -66,7 +66,7 @@ func (l workload) history() *consistency.History {
 		free[session] = int64(op.Returned)
 		if rng.IntN(100) < l.writes {
 			op.Version = store.Version{
-				Timestamp: clock.Timestamp{Wall: int64(op.Invoked) + rng.Int64N(int64(time.Millisecond)), Logical: uint32(i)},
+				Timestamp: clock.Timestamp{Wall: clock.Time(int64(op.Invoked) + rng.Int64N(int64(time.Millisecond))), Logical: uint32(i)},
 				Origin:    store.Origin{Node: store.NodeID(fmt.Sprint("node-", at))},
 			}
 			op.Hash = uint64(i)

@@ -188,7 +188,7 @@ func (b *brute) isBehindItsNode(w bruteOp) bool {
 
 func (b *brute) isAheadOfTrueTime(w bruteOp) bool {
 	o := b.options
-	ahead := w.Version.Timestamp.Wall - o.ClockStart - w.returned
+	ahead := int64(w.Version.Timestamp.Wall) - o.ClockStart - w.returned
 	return acked(w) && o.MaxOffset > 0 && ahead > int64(o.MaxOffset)
 }
 

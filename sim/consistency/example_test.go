@@ -15,7 +15,7 @@ func Example() {
 	var h consistency.History
 	us, eu := h.Node("us-1", "us-east"), h.Node("eu-1", "eu-west")
 	const key = "greeting"
-	version := store.Version{Timestamp: clock.Timestamp{Wall: int64(2 * time.Millisecond)}, Origin: store.Origin{Node: "us-1"}}
+	version := store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(2 * time.Millisecond)}, Origin: store.Origin{Node: "us-1"}}
 	const ms = time.Millisecond
 
 	h.Add(consistency.Op{Session: 0, Node: us, Key: key, Kind: consistency.Put, Invoked: 0, Returned: 5 * ms, Version: version})

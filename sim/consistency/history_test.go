@@ -11,12 +11,12 @@ import (
 )
 
 func TestBookmarksThatCover(t *testing.T) {
-	mark := func(node string, seq uint64, wall int64) store.Bookmark {
+	mark := func(node string, seq uint64, wall clock.Time) store.Bookmark {
 		v := store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: store.Origin{Node: store.NodeID(node)}}
 		return store.Bookmark{}.WithWrite(v, seq)
 	}
-	through := func(wall int64) store.Bookmark { return store.Bookmark{Through: clock.Timestamp{Wall: wall}} }
-	stable := func(wall int64) store.Bookmark { return store.Bookmark{Stable: clock.Timestamp{Wall: wall}} }
+	through := func(wall clock.Time) store.Bookmark { return store.Bookmark{Through: clock.Timestamp{Wall: wall}} }
+	stable := func(wall clock.Time) store.Bookmark { return store.Bookmark{Stable: clock.Timestamp{Wall: wall}} }
 	tests := []struct {
 		name    string
 		in, out store.Bookmark

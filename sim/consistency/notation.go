@@ -21,7 +21,7 @@ func (n Notation) Timestamp(t clock.Timestamp) string {
 	if t.IsZero() {
 		return "never"
 	}
-	text := time.Duration(t.Wall - n.Start).String()
+	text := time.Duration(int64(t.Wall) - n.Start).String()
 	if t.Logical > 0 {
 		text += fmt.Sprint("+", t.Logical)
 	}

@@ -134,7 +134,7 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 			if i > 0 && rng.IntN(4) > 0 {
 				i = rng.IntN(i)
 			} else {
-				v := store.Version{Timestamp: clock.Timestamp{Wall: now}}
+				v := store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(now)}}
 				writes = append(writes, write{version: v, sent: now, past: has[node] | 1<<i})
 				h.Add(consistency.Op{Node: node, Key: "k", Invoked: time.Duration(now), Version: v})
 			}

@@ -70,7 +70,7 @@ func (r *record) randomOperations(rng *rand.Rand, operations int) []consistency.
 		if op.Kind.IsWrite() {
 			op.Tombstone = op.Kind == consistency.Delete
 			for used[op.Version] || op.Version == (store.Version{}) {
-				op.Version.Timestamp = clock.Timestamp{Wall: 1 + int64(op.Invoked) + rng.Int64N(8), Logical: uint32(rng.IntN(2))}
+				op.Version.Timestamp = clock.Timestamp{Wall: 1 + clock.Time(op.Invoked) + clock.Time(rng.Int64N(8)), Logical: uint32(rng.IntN(2))}
 				op.Version.Origin.Node = store.NodeID(nodeName(op.Node))
 			}
 			used[op.Version] = true
@@ -315,7 +315,7 @@ func (r *record) altered(factor int64, rng *rand.Rand) *record {
 	for _, name := range []string{"a", "b"} {
 		a.history.Node(name, name)
 	}
-	stretch := func(v *store.Version) { v.Timestamp.Wall *= factor }
+	stretch := func(v *store.Version) { v.Timestamp.Wall *= clock.Time(factor) }
 	for _, d := range []*time.Duration{&a.options.MaxStaleness, &a.options.Grace, &a.options.MaxOffset} {
 		*d *= time.Duration(factor)
 	}
@@ -425,7 +425,7 @@ func TestFinalStateAgainstDefinitions(t *testing.T) {
 	for seed := range uint64(1000) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		r := random(seed)
-		stable := clock.Timestamp{Wall: rng.Int64N(30)}
+		stable := clock.Timestamp{Wall: clock.Time(rng.Int64N(30))}
 		var writes [2][]consistency.Op // by key
 		for _, op := range r.ops {
 			if op.Kind.IsWrite() {

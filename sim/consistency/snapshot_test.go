@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/sim/consistency"
 )
 
@@ -36,7 +37,7 @@ func randomLists(seed uint64) *record {
 				read(op)
 			}
 		default:
-			op.Version.Timestamp.Wall = 1 + int64(at) + rng.Int64N(4)
+			op.Version.Timestamp.Wall = clock.Time(1 + int64(at) + rng.Int64N(4))
 			op.Version.Timestamp.Logical = uint32(at)
 			op.Tombstone = op.Kind == consistency.Delete
 			if rng.IntN(6) == 0 {

@@ -82,7 +82,7 @@ func (w words) number(name string) int64 {
 
 // hash returns the hash that the line gives to the value of v, or the default.
 func (w words) hash(v store.Version) uint64 {
-	return uint64(cmp.Or(w.number("hash"), v.Timestamp.Wall))
+	return uint64(cmp.Or(w.number("hash"), int64(v.Timestamp.Wall)))
 }
 
 // bookmark returns the bookmark after "name=", or the zero bookmark. It has the form node:seq, and
@@ -135,7 +135,7 @@ func (r *record) parseLine(w words) error {
 		node, key, v := r.parseCopy(w)
 		r.addApplied(applied{node: node, key: key, version: v, at: w.number("at")})
 	case "final-node":
-		r.history.AddFinalNode(r.node(w[1]), clock.Timestamp{Wall: w.number("stable")})
+		r.history.AddFinalNode(r.node(w[1]), clock.Timestamp{Wall: clock.Time(w.number("stable"))})
 	case "final-version":
 		node, key, v := r.parseCopy(w)
 		r.history.AddFinalVersion(node, r.history.Key(key), v, w.has("tombstone"), w.hash(v))
@@ -162,7 +162,7 @@ func (r *record) parseOperation(w words) error {
 		Region:           w.has("region"),
 		Continues:        w.has("continues"),
 		Staleness:        time.Duration(w.number("staleness")),
-		CollectedThrough: clock.Timestamp{Wall: w.number("stable")},
+		CollectedThrough: clock.Timestamp{Wall: clock.Time(w.number("stable"))},
 		Bookmark:         consistency.CompareBookmarks(w.bookmark("in"), w.bookmark("out")),
 	}
 	from, to, _ := strings.Cut(w[times], "-")
@@ -211,7 +211,7 @@ func version(text string) store.Version {
 	wall, logical, _ := strings.Cut(timestamp, ".")
 	w, _ := strconv.ParseInt(wall, 10, 64)
 	l, _ := strconv.ParseUint(logical, 10, 32)
-	return store.Version{Timestamp: clock.Timestamp{Wall: w, Logical: uint32(l)}, Origin: store.Origin{Node: store.NodeID(node)}}
+	return store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(w), Logical: uint32(l)}, Origin: store.Origin{Node: store.NodeID(node)}}
 }
 
 // text returns the history for a failure message.

@@ -25,7 +25,7 @@ func (fo *founders) setInitialMembers() {
 	if fo.cfg.Start != sim.StartAsMembers {
 		return
 	}
-	since := clock.Timestamp{Wall: sim.RunStart - int64(fo.cfg.MaxSkew)} // earlier than any machine's clock
+	since := clock.Timestamp{Wall: sim.TimeAt(-fo.cfg.MaxSkew)} // earlier than any machine's clock
 	var peers []gossip.Peer
 	for _, m := range fo.fleet.present {
 		if fo.bootstraps(m) {

@@ -53,7 +53,7 @@ func TestClocksThatAreAllAheadDestroyNoValue(t *testing.T) {
 				}
 			}
 			r := runPassingWith(t, sim.Config{
-				Seed: 1, Nodes: 3, Regions: 1, For: 32 * s, Pace: s, Keys: 200, GCMinAge: minAge, Faults: tt.faults,
+				Seed: 1, Nodes: 3, Regions: 1, For: 70 * s, Pace: s, Keys: 200, GCMinAge: minAge, Faults: tt.faults,
 				Workloads: []sim.Workload{{
 					Sessions: 3,
 					Weights:  []int{1},

@@ -94,7 +94,9 @@ func (p *processFaults) suspend(m *machine, f *sim.Fault) {
 	p.pause(m, f)
 }
 
+// wake ends the suspension of m. In a run with noise, its operating system often reports nothing,
+// like that of a frozen virtual machine.
 func (p *processFaults) wake(m *machine, f *sim.Fault) {
-	m.clocks.wake(p.now)
+	m.clocks.wake(p.now, !p.cfg.Noise || sim.Happens(p.rand("suspension is reported", f.ID), 500))
 	p.resume(m, f)
 }

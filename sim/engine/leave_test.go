@@ -27,7 +27,7 @@ func TestLeave(t *testing.T) {
 		epoch := &w.fleet.latest.epoch
 		if member, ok := epoch.Member(m.peer.ID); !ok {
 			t.Errorf("seed %d: the members are %v, want %s among them", seed, epoch.Members, m.peer.ID)
-		} else if member.Since.Wall < sim.RunStart+int64(leaveAt) {
+		} else if member.Since.Wall < sim.TimeAt(leaveAt) {
 			t.Errorf("seed %d: %s has been a member since %v, before the drain", seed, m.peer.ID, member.Since)
 		}
 		if len(epoch.Members) != nodes {

@@ -19,13 +19,12 @@ var records = []string{"delivery", "event", "input", "operation", "outgoing", "p
 
 // keptBy maps a type whose values are the private state of one part to that part.
 var keptBy = map[string]string{
-	"restoreJob":    "restores",
-	"restoreRun":    "restores",
-	"backupFile":    "backups",
-	"returningFile": "backups",
-	"sendBuffer":    "bottleneck",
-	"step":          "machine",
-	"unknownWrite":  "history",
+	"restoreJob":   "restores",
+	"restoreRun":   "restores",
+	"backupFile":   "backups",
+	"sendBuffer":   "bottleneck",
+	"step":         "machine",
+	"unknownWrite": "history",
 }
 
 // checkPackage returns the source of the engine and the types in it. Imported types stay unknown.

@@ -33,7 +33,7 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 				} else if stale > 2500*time.Millisecond {
 					t.Errorf("%d nodes, at %v: %s has a staleness of %v, want at most 2.5s", nodes, end, m.peer.ID, stale)
 				}
-				behind := w.now - time.Duration(m.readView.Resolved.Wall-sim.RunStart)
+				behind := sim.TimeAt(w.now).Sub(m.readView.Resolved.Wall)
 				if least := end - gone - time.Second; behind < least {
 					t.Errorf("%d nodes, at %v: the resolved timestamp of %s is %v behind, want at least %v",
 						nodes, end, m.peer.ID, behind, least)

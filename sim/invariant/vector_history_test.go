@@ -19,10 +19,10 @@ func TestVectorHistoryReturnsEachVector(t *testing.T) {
 		for _, id := range []store.NodeID{"a", "b", "c", "d"} {
 			all[i].Reset(store.Origin{Node: id}, rng.Uint64N(3))
 		}
-		history.add(time.Duration(i), all[i], clock.Timestamp{Wall: int64(i)})
+		history.add(time.Duration(i), all[i], clock.Timestamp{Wall: clock.Time(i)})
 	}
 	for i, want := range all {
-		if got, stable := history.at(time.Duration(i)); !slices.Equal(got, want) || stable.Wall != int64(i) {
+		if got, stable := history.at(time.Duration(i)); !slices.Equal(got, want) || stable.Wall != clock.Time(i) {
 			t.Fatalf("at %d the history has %v and %v, want %v", i, got, stable, want)
 		}
 	}

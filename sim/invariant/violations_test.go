@@ -45,7 +45,7 @@ func checkNotices(t *testing.T, invariant string, planted []plantedError) {
 // lastClockIsAhead makes the clock of the last machine show a time an hour ahead.
 func lastClockIsAhead(c *checker) {
 	last := c.cluster.Machines()[c.cfg.Nodes-1]
-	c.noteWallClock(last, last.Clock().Wall+int64(time.Hour))
+	stepWithClockOff(c, last, time.Hour)
 }
 
 func TestViolationsOfLocalAvailability(t *testing.T) {
@@ -123,6 +123,7 @@ func TestViolationsOfPropagationBound(t *testing.T) {
 			loseAcked(t, c, m)
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.state[m.Index()].stepWall += int64(2 * c.cfg.PropagationBound)
+			c.state[m.Index()].clock.stepAt += 2 * c.cfg.PropagationBound
 			c.state[m.Index()].unfitAt = c.cluster.Now() // it may lack writes, but must report that
 			c.checkPropagation(m)
 		}},
@@ -198,9 +199,18 @@ func TestViolationsOfHonestStaleness(t *testing.T) {
 			wait(c)
 			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, stalenessClaim{atMost: time.Nanosecond})
 		}},
+		{"a stated staleness that is too large", func(t *testing.T, c *checker, m *harmedMachine) {
+			m.ReadView().Wall += int64(2 * c.cfg.MaxSkew)
+			c.checkStaleness(m, &sim.ClientRead{At: c.cluster.Now(), Now: m.Clock()})
+		}},
+		{"the same although the clock in another region has been ahead", func(t *testing.T, c *checker, m *harmedMachine) {
+			lastClockIsAhead(c)
+			m.ReadView().Wall += int64(2 * c.cfg.MaxSkew)
+			c.checkStaleness(m, &sim.ClientRead{At: c.cluster.Now(), Now: m.Clock()})
+		}},
 		{"a stated staleness that is too small", func(t *testing.T, c *checker, m *harmedMachine) {
-			ackUnknownWrite(c, m, c.cluster.Now()-time.Second)
-			m.ReadView().AckedThrough.Wall = sim.RunStart + int64(c.cluster.Now()+c.cfg.MaxSkew)
+			stale, _ := m.ReadView().RegionStaleness(m.Clock())
+			ackUnknownWrite(c, m, c.cluster.Now()-stale-time.Millisecond)
 			held := firstEntry(t, m)
 			c.ReadEnded(m, readNow(c, m, held.Key), held)
 		}},
@@ -212,32 +222,23 @@ func TestViolationsOfLastWriterWins(t *testing.T) {
 		{"an old write under a new version", func(t *testing.T, c *checker, m *harmedMachine) {
 			own := m.ReadView().Vector.Of(m.ID())[0]
 			e := firstEntry(t, m)
-			again := store.Row{Seq: own.Seq + 1, Key: e.Key, Timestamp: clock.Timestamp{Wall: m.ReadView().Wall + int64(time.Hour)}}
+			again := store.Row{Seq: own.Seq + 1, Key: e.Key, Timestamp: clock.Timestamp{Wall: clock.TimeOf(m.ReadView().Wall).Add(time.Hour)}}
 			c.writesDurable(m, own.Origin, []store.Row{again})
 		}},
 		{"a timestamp far ahead of every clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, time.Minute)
 		}},
-		{"a timestamp that is far ahead although only another clock was", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a timestamp that is further ahead than any clock was", func(t *testing.T, c *checker, m *harmedMachine) {
 			lastClockIsAhead(c)
-			acceptAt(t, c, m, time.Minute)
+			acceptAt(t, c, m, time.Hour+2*time.Second)
 		}},
-		{"a node that waits for its clock although only another one was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a lead that does not wear off", func(t *testing.T, c *checker, m *harmedMachine) {
 			lastClockIsAhead(c)
-			m.ReadView().WaitsForClock = true
-			c.checkFenced(m)
+			c.cluster = laterCluster{c.cluster, 10 * time.Second}
+			acceptAt(t, c, m, 10*time.Second+time.Hour-3*time.Second) // the clock of m has not moved
 		}},
 		{"a timestamp far behind its clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, -time.Minute)
-		}},
-		{"a node that is fenced although all clocks are right", func(t *testing.T, c *checker, m *harmedMachine) {
-			m.ReadView().Fenced = true
-			c.StepEnded(m, true)
-		}},
-		{"a node that is fenced although only another clock was wrong", func(t *testing.T, c *checker, m *harmedMachine) {
-			lastClockIsAhead(c)
-			m.ReadView().Fenced = true
-			c.StepEnded(m, true)
 		}},
 		{"a restore that replaces a later write", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.checkRestored(m, restoreNear(t, m, -1), m.Node().VersionVector())
@@ -288,7 +289,7 @@ func TestViolationsOfNoResurrection(t *testing.T) {
 		{"a deleted value", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
-			e.Version.Timestamp.Wall += int64(time.Hour)
+			e.Version.Timestamp.Wall += clock.Time(time.Hour)
 			e.Tombstone = true
 			m.ReadView().Entries = replacedEntry{m.ReadView().Entries, &e}
 			c.checkRead(m, readNow(c, m, e.Key), held)
@@ -447,6 +448,10 @@ func TestViolationsOfExpiration(t *testing.T) {
 			c.settleClock(m, true)
 			c.checkRead(m, readNow(c, m, expiring(t, m, time.Minute).Key), nil)
 		}},
+		{"a TTL that counts from the jump of one clock", func(_ *testing.T, c *checker, m *harmedMachine) {
+			now := stepWithClockOff(c, m, time.Hour)
+			c.checkTTL(m, &sim.ClientWrite{Write: node.Write{TTL: 60, Expires: now.Wall/int64(time.Second) + 60}})
+		}},
 		{"a value that outlives its expiration on a clock that the peers contradict", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.cluster = laterCluster{c.cluster, 10 * time.Second}
 			c.state[m.Index()].clock.stepAt += 10 * time.Second
@@ -457,7 +462,7 @@ func TestViolationsOfExpiration(t *testing.T) {
 		{"a value collected before it expires, below a stable timestamp in the future", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := expiring(t, m, time.Minute)
 			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
-			m.ReadView().Stable = clock.Timestamp{Wall: sim.RunStart + int64(time.Hour)}
+			m.ReadView().Stable = clock.Timestamp{Wall: sim.TimeAt(time.Hour)}
 			c.state[m.Index()].collected = []*store.Entry{e}
 			c.checkCollected(m)
 		}},
@@ -480,7 +485,7 @@ func TestViolationsOfCompletePrefix(t *testing.T) {
 		{"an old value in place of one that is covered", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
-			e.Version.Timestamp.Wall -= int64(time.Hour)
+			e.Version.Timestamp.Wall -= clock.Time(time.Hour)
 			m.ReadView().Entries = replacedEntry{m.ReadView().Entries, &e}
 			c.checkRead(m, readNow(c, m, e.Key), &e)
 		}},

@@ -18,25 +18,17 @@ script:
     - {at: 4.2s, who: bob, do: put, key: invoice, value: "1", node: b-1}
     - {at: 40s, who: cy, do: get, key: order, node: a-1}
 `
-	const (
-		kept = "{always: no_lost_acked_write}, {expect: stale_reads, le: 0%}"
-		lost = "{expect: no_lost_acked_write.violated, ge: 66%, le: 67%}, {expect: stale_reads, ge: 100%}"
-	)
 	for _, tt := range []struct {
-		name, fault, store, asserts string
-		want                        consistency.LateWrites
+		name, fault string
+		want        consistency.LateWrites
 	}{
-		{"a partition ends within the bound", "for: 6s, do: net.isolate", "", kept, consistency.LateWrites{Acknowledged: 4}},
-		{"a partition outlasts the bound", "for: 20s, do: net.isolate", "", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
-		{"a wrong clock gets the node removed", "for: 4s, do: clock.step, by: 1h", "", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
-		{
-			"it returns after the cluster has forgotten its deletions", "for: 4s, do: clock.step, by: 1h", ", gc_min_age: 1ms, gc_step: 100ms", lost,
-			consistency.LateWrites{Acknowledged: 4, Late: 3, NeverArrived: 3, InBackups: 3},
-		},
+		{"a partition ends within the bound", "for: 6s, do: net.isolate", consistency.LateWrites{Acknowledged: 4}},
+		{"a partition outlasts the bound", "for: 20s, do: net.isolate", consistency.LateWrites{Acknowledged: 4, Late: 3}},
+		{"a wrong clock delays no write", "for: 4s, do: clock.step, by: 1h", consistency.LateWrites{Acknowledged: 4}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := mustHold(t, text+"store: {bound: 10s"+tt.store+"}\n"+
-				"faults: [{at: 2s, on: b, "+tt.fault+"}]\nassert: [{always: contract}, "+tt.asserts+"]")
+			r := mustHold(t, text+"store: {bound: 10s}\nfaults: [{at: 2s, on: b, "+tt.fault+"}]\n"+
+				"assert: [{always: contract}, {always: no_lost_acked_write}, {expect: stale_reads, le: 0%}]")
 			if r.LateWrites != tt.want {
 				t.Errorf("got %#v, want %#v", r.LateWrites, tt.want)
 			}

@@ -102,7 +102,7 @@ assert:
 	}
 }
 
-// A node that believed this clock would be fenced and removed, together with its writes.
+// A node that believed this clock would put the timestamps of the whole cluster ahead.
 func TestWrongClockIsNoticedWithoutAnAnswer(t *testing.T) {
 	mustHold(t, `scenario: v1
 name: cannot-ask
@@ -130,14 +130,15 @@ faults:
 assert: [{always: contract}, {expect: availability, on: fra-1, after: 2s, within: 12s, le: 0%}]`)
 }
 
-// The timestamps of a clock that was ahead stay ahead, however long ago it was corrected.
-func TestFencedNodeNeedNotServe(t *testing.T) {
+// The clock is corrected while its node is paused, so the node learns of that only 35 s later.
+func TestNodeServesAfterItsClockWasCorrectedInAPause(t *testing.T) {
 	mustHold(t, `scenario: v1
-name: fenced
-time: {run: 60s, settle: 90s}
+name: corrected-in-a-pause
+time: {run: 60s}
 topology: {regions: [fra, nyc]}
+workload: {sessions: 4, arrival: {rate: 5/s}, mix: {get: 50%, put: 50%}}
 faults: [{at: 5s, for: 10s, do: clock.step, by: 1h, on: fra}, {at: 10s, for: 40s, do: proc.pause, on: fra}]
-assert: [{always: contract}, {sometimes: event.clock_ahead}]`)
+assert: [{always: contract}, {expect: availability, on: fra, after: 52s, ge: 100%}]`)
 }
 
 // threeCities writes only once the nodes have forgotten the clock readings from before the faults.
@@ -148,8 +149,8 @@ topology: {regions: [fra, nyc, tokyo]}
 workload: {from: 30s, until: 59s, arrival: {rate: 5/s}, mix: {put: 100%}, write: local}
 `
 
-// A node whose own clock is wrong may refuse bookmarks, even before it begins its next step.
-func TestClockSetBackDuringASyncIsExcused(t *testing.T) {
+// Reads with bookmarks meet the new time before the node begins its next step.
+func TestClockIsSetBackDuringASync(t *testing.T) {
 	mustHold(t, `scenario: v1
 name: set-back
 time: {run: 3s}

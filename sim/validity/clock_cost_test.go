@@ -22,9 +22,10 @@ const (
 	harmlessError = 100 * time.Millisecond
 	noticedError  = 2 * time.Second // a larger error is always outvoted by a correct majority
 	leaseRenewal  = 500 * time.Millisecond
-	allowance     = 5 * time.Second
-	longestWait   = time.Minute
-	rejoinTime    = 20 * time.Second
+	allowance     = 5 * time.Second // for a write to arrive, or for nodes to connect again
+	smallStep     = time.Minute
+	resumeTime    = 2 * time.Second // from a correction until writes are accepted
+	compareTime   = time.Second     // from a step of all clocks until writes are accepted
 )
 
 // The course of each run. By clocksWrongAt, the nodes have forgotten the clocks that they exchanged
@@ -150,16 +151,11 @@ func (c clockCase) nodes() (names []string) {
 	return names
 }
 
-// end returns a time by which all is well again, unless that takes a day.
+// end returns a time by which all is well again.
 func (c clockCase) end() time.Duration {
 	end := clocksRightAt + allowance
 	if c.outage.until != endless {
 		end = max(end, c.outage.until+allowance)
-	}
-	for _, n := range c.nodes() {
-		if normal := c.normalAt(n); normal < time.Hour {
-			end = max(end, normal)
-		}
 	}
 	return end + 2*allowance
 }
@@ -236,23 +232,17 @@ func (c clockCase) isMisled(n string) bool {
 	return c.err > 0 && c.isWrong(n) && unnoticed
 }
 
-// isRemovable reports whether n may be removed. A member that was down all the time has no
-// timestamps from the future, so it removes the others even if all clocks were wrong.
-func (c clockCase) isRemovable(n string) bool {
-	return c.isMisled(n) && c.err > longestWait && (!c.allWrong() || c.outage.until == endless)
-}
-
-// normalAt returns the time from which no clock may cost n anything.
-func (c clockCase) normalAt(n string) time.Duration {
-	if !c.isMisled(n) {
-		return clocksRightAt + allowance
+// maxLead returns how far a timestamp that is issued at the given time may be ahead of that time.
+// After the correction, a lead shrinks by a second every two.
+func (c clockCase) maxLead(at time.Duration) time.Duration {
+	if !slices.ContainsFunc(c.nodes(), c.isMisled) {
+		return noticedError
 	}
-	caughtUp := clocksRightAt + c.err + allowance
-	rejoined := max(clocksRightAt, c.outage.until) + rejoinTime
-	if c.isRemovable(n) && caughtUp > rejoined+longestWait {
-		return rejoined
+	shrinksFrom := clocksRightAt
+	if c.err <= smallStep {
+		shrinksFrom += c.err // the node doubts the correction until its clock has caught up
 	}
-	return caughtUp
+	return noticedError + max(0, c.err-max(0, at-shrinksFrom)/2)
 }
 
 // mayRefuse reports whether a clock entitles n to refuse a write that begins at the given time.
@@ -260,14 +250,12 @@ func (c clockCase) mayRefuse(n string, at time.Duration) bool {
 	const inFlight = 100 * time.Millisecond
 	within := func(from, span time.Duration) bool { return from-inFlight <= at && at < from+span }
 	switch {
-	case c.err.Abs() <= harmlessError, at < clocksWrongAt-inFlight, at >= c.normalAt(n):
+	case c.err.Abs() <= harmlessError, at < clocksWrongAt-inFlight, at >= clocksRightAt+resumeTime:
 		return false
 	case !c.allWrong():
 		return c.isWrong(n) || c.margin(n, clocksWrongAt) < 0 || c.margin(n, at) < 0 || c.margin(n, at-allowance) < 0
-	case c.err > 0:
-		return within(clocksWrongAt, time.Second) || within(clocksRightAt, c.err+allowance)
 	default:
-		return within(clocksWrongAt, -c.err+allowance) || within(clocksRightAt, time.Second)
+		return within(clocksWrongAt, compareTime) || within(clocksRightAt, compareTime)
 	}
 }
 
@@ -296,27 +284,19 @@ func (c clockCase) mayLackRegion(n string, at time.Duration) bool {
 			// A region of two has its third grantor elsewhere.
 			return isTroubled && inOutage && c.group.sizes[slices.Index(clockRegions, region)] == 2
 		}
-		// A node that was fenced grants no leases until it reaches a majority.
-		wasFenced := c.isWrong(other) && c.err.Abs() > longestWait && c.outage.do == "net.isolate"
-		return isTroubled || (inOutage && (wasFenced || c.outage.separates(n, other)))
+		return isTroubled || (inOutage && c.outage.separates(n, other))
 	})
 }
 
-// arrivesBy returns when a write that from accepted at the given time must have reached to.
+// arrivesBy returns when a write that from accepted at the given time must have reached to. No
+// clock has any part in that.
 func (c clockCase) arrivesBy(from, to string, at time.Duration) time.Duration {
 	due := at + allowance
 	if c.outage.affects(at) {
 		due += allowance
 	}
-	if c.isWrong(from) || c.isWrong(to) {
-		normal := max(c.normalAt(from), c.normalAt(to))
-		due = max(due, min(due+c.err.Abs(), normal))
-	}
 	if c.outage.separates(from, to) && due > c.outage.from {
 		due = max(due, c.outage.until+2*allowance)
-		if c.isRemovable(to) || (c.isWrong(to) && c.err < -longestWait) { // a fenced node applies no writes
-			due = max(due, c.normalAt(to))
-		}
 	}
 	return due
 }
@@ -328,11 +308,11 @@ func (c clockCase) test(t *testing.T) {
 		t.Fatalf("%v\n%s", v, c.scenario())
 	}
 
-	if !r.Result.Finished && c.normalAt("us-east-1") < day {
+	if !r.Result.Finished {
 		t.Fatalf("%s\n%s", r.Unchecked(), c.scenario())
 	}
 
-	if traffic := r.Verdicts[1]; r.Result.Finished && !traffic.Holds {
+	if traffic := r.Verdicts[1]; !traffic.Holds {
 		t.Errorf("%s: %s\n%s", traffic.Assertion.Text, traffic.Message, c.scenario())
 	}
 
@@ -362,10 +342,9 @@ func (c clockCase) judgeResponse(op consistency.Op, n string, at time.Duration) 
 	isRead := op.Kind == consistency.Get
 	restarts := c.outage.separates(n, n) && (c.outage.affects(at) || c.outage.affects(at-time.Second))
 	if op.Outcome != consistency.OK {
-		rejoins := c.isRemovable(n) && clocksRightAt < at && at < c.normalAt(n)
 		// The client gives up after the 2 s for which a write may wait for its region.
 		waited := op.Outcome == consistency.Info && c.mayLackRegion(n, at)
-		if restarts || rejoins || (!isRead && (waited || c.mayRefuse(n, at))) {
+		if restarts || (!isRead && (waited || c.mayRefuse(n, at))) {
 			return ""
 		}
 		return "fails: " + op.Refusal
@@ -386,14 +365,12 @@ func (c clockCase) judgeResponse(op consistency.Op, n string, at time.Duration) 
 // to its key, or returns "".
 func (c clockCase) judgeFate(op consistency.Op, n string, at time.Duration, fates writeFates) string {
 	v := op.Version
-	ahead := time.Duration(v.Timestamp.Wall-sim.RunStart) - clockWarmup - at
+	ahead := v.Timestamp.Wall.Sub(sim.TimeAt(op.Returned))
 	switch {
-	case string(v.Origin.Node) != n && !c.isRemovable(n):
+	case string(v.Origin.Node) != n:
 		return "shows that the node was removed"
-	case ahead > noticedError && !c.isMisled(n):
+	case ahead > c.maxLead(at):
 		return fmt.Sprintf("has a timestamp that is %v ahead", ahead)
-	case !fates.kept[v] && c.isRemovable(n) && ahead > longestWait && fates.hasValue[op.Key]:
-		return "" // its node has brought it back under a new version
 	case !fates.kept[v]:
 		return "is lost"
 	}
@@ -411,7 +388,6 @@ func (c clockCase) judgeFate(op consistency.Op, n string, at time.Duration, fate
 type writeFates struct {
 	puts     map[string]int // by key
 	kept     map[store.Version]bool
-	hasValue map[string]bool // by key, at the end
 	arrivals map[delivery]time.Duration
 }
 
@@ -421,10 +397,7 @@ type delivery struct {
 }
 
 func fatesOf(r *scenario.Run) writeFates {
-	fates := writeFates{
-		puts: map[string]int{}, kept: map[store.Version]bool{}, hasValue: map[string]bool{},
-		arrivals: map[delivery]time.Duration{},
-	}
+	fates := writeFates{puts: map[string]int{}, kept: map[store.Version]bool{}, arrivals: map[delivery]time.Duration{}}
 	for _, op := range r.History.Ops() {
 		if op.Kind == consistency.Put {
 			fates.puts[op.Key]++
@@ -432,12 +405,8 @@ func fatesOf(r *scenario.Run) writeFates {
 	}
 	for held := range r.History.FinalVersions() {
 		fates.kept[held.Version] = true
-		fates.hasValue[held.Key] = true
 	}
 	for applied := range r.History.Applied() {
-		if !r.Result.Finished {
-			fates.kept[applied.Version] = true // there are no final replicas, so only the arrivals are judged
-		}
 		d := delivery{version: applied.Version, node: r.History.Nodes()[applied.Node]}
 		if _, again := fates.arrivals[d]; !again {
 			fates.arrivals[d] = time.Duration(applied.At) - clockWarmup
@@ -446,16 +415,15 @@ func fatesOf(r *scenario.Run) writeFates {
 	return fates
 }
 
-func TestWritesFromTheFutureDelayNothingElse(t *testing.T) {
+func TestWritesFromTheFutureAreNotDelayed(t *testing.T) {
 	const head = `scenario: v1
 name: future-writes
 time: {warmup: 3s, run: 40s, formed: true}
 topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
 `
-	// A write is held back for the error minus the maximum skew, which is 1 s.
 	const slightlyOff = `workload: {sessions: 8, arrival: {rate: 40/s}, keys: {count: %d}, mix: {put: 100%%}, write: local}
 faults: [{at: 1s, for: 39s, do: clock.step, on: eu-west-1, by: %s}]
-assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 1200ms}]`
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 200ms}]`
 	for name, text := range map[string]string{
 		"a clock is a little ahead":          fmt.Sprintf(slightlyOff, 1000000, "1500ms"),
 		"and its node keeps rewriting a key": fmt.Sprintf(slightlyOff, 1, "1500ms"),
@@ -471,9 +439,10 @@ assert: [{always: contract}]`,
 	}
 }
 
-// A node whose clock is behind holds back 20 s of writes. If it kept pulling them, they would fill
-// the link that it shares with its neighbors, although the writes need only a sixth of it.
-func TestHeldWritesAreNotPulledAgain(t *testing.T) {
+// Every write seems to come from the future to a node whose clock is behind. The writes need a
+// sixth of the link that it shares with its neighbors, and must cross that link no more often than
+// usual.
+func TestClockThatIsBehindDelaysNoWrite(t *testing.T) {
 	const text = `scenario: v1
 name: clock-behind
 time: {warmup: 3s, run: 45s, formed: true}
@@ -484,8 +453,7 @@ faults: [{at: 1s, for: 44s, do: clock.step, on: eu-west-1, by: -20s}%s]
 assert:
   - {always: contract}
   - {expect: wan_crossings_per_write, le: 2}
-  - {expect: propagation, on: eu-west-2, quantile: 100%%, le: 5s}
-  - {expect: propagation, on: eu-west-1, quantile: 100%%, le: 22s}`
+  - {expect: propagation, quantile: 100%%, le: 5s}`
 	for name, fault := range map[string]string{
 		"every push arrives":   "",
 		"some pushes are lost": `, {at: 1s, for: 44s, do: net.drop, p: 2%, link: "all -> eu-west-1"}`,
@@ -494,87 +462,33 @@ assert:
 	}
 }
 
-// Each page of the snapshot has an entry that is early, however often it is requested.
-func TestSnapshotFromAClockThatIsALittleAhead(t *testing.T) {
-	mustHold(t, `scenario: v1
-name: early-pages
-time: {run: 30s}
-topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
-store: {gc_min_age: 1s, gc_step: 1s}
-workload: {sessions: 8, arrival: {rate: 40/s}, keys: {count: 1}, mix: {put: 100%}, write: local}
-faults:
-  - {at: 8s, for: 22s, do: clock.step, on: us-east-2, by: 900ms}
-  - {at: 10s, for: 1s, do: proc.wipe, on: us-east-1}
-assert: [{always: contract}, {expect: event.snapshot_installed, after: 10s, within: 19s, ge: 1}]`)
-}
-
-// The two steps add up to more than a run waits out for any single one.
-func TestOverlappingClockStepsAreWaitedOut(t *testing.T) {
-	mustHold(t, `scenario: v1
-name: two-steps
-time: {run: 15s}
-topology: {regions: [{id: us-east, nodes: 3}]}
-workload: {sessions: 3, arrival: {rate: 5/s}}
-faults:
-  - {at: 7s, for: 6s, do: clock.step, by: 80s, on: all}
-  - {at: 8s, for: 4s, do: clock.step, by: 80s, on: all}
-assert: {always: contract}`)
-}
-
-// clocksAhead returns a scenario in which the clocks of each region are ahead by one of the steps
-// for a few seconds.
-func clocksAhead(settle, more string, steps ...string) string {
-	faults := more
-	for i, by := range steps {
-		faults += fmt.Sprintf("\n  - {at: 1s, for: %ds, do: clock.step, by: %s, on: %s}", 2+i, by, clockRegions[i])
-	}
-	return fmt.Sprintf(`scenario: v1
+// The clocks of each region are ahead by one of the steps for a few seconds. The replicas then
+// converge as soon as they would with correct clocks.
+func TestReplicasConvergeAfterAllClocksWereAhead(t *testing.T) {
+	for _, tt := range []struct{ name, steps, fault string }{
+		{name: "by the same amount", steps: "3m 3m 3m"},
+		{name: "by different amounts", steps: "3m 2h"},
+		{"in two steps that overlap", "61m 61m", "{at: 1s, for: 2s, do: clock.step, by: 24h, on: all}"},
+		{"a lone member admits the other", "3m 3m", "{at: 0s, for: 6s, do: member.leave, on: eu-west}"},
+		{"a lone member has restarted", "2h", "{at: 6s, for: 10ms, do: proc.crash, on: all}"},
+		{"beside a node that has no error", "3m 3m 3m", "{at: 2s, for: 4s, do: proc.wipe, on: us-east}"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			steps := strings.Fields(tt.steps)
+			var faults []string
+			for i, by := range steps {
+				faults = append(faults, fmt.Sprintf("{at: 1s, for: %ds, do: clock.step, by: %s, on: %s}", 2+i, by, clockRegions[i]))
+			}
+			mustHold(t, fmt.Sprintf(`scenario: v1
 name: all-ahead
-time: {run: 8s, settle: %s}
+time: {run: 8s}
 topology: {regions: [%s]}
 store: {status_interval: 1s}
-faults: %s`, settle, strings.Join(clockRegions[:len(steps)], ", "), faults)
-}
-
-const aRestart = "\n  - {at: 6s, for: 10ms, do: proc.crash, on: all}"
-
-func TestRunWaitsForClocksThatWereAllAhead(t *testing.T) {
-	for name, text := range map[string]string{
-		"by the same amount":              clocksAhead("30s", "", "3m", "3m", "3m"),
-		"the last waits a little longer":  clocksAhead("30s", "", "3m", "3m50s"),
-		"the last is removed":             clocksAhead("30s", "", "3m", "2h"),
-		"a lone member admits the other":  clocksAhead("30s", "\n  - {at: 0s, for: 6s, do: member.leave, on: eu-west}", "3m", "3m"),
-		"a lone member has restarted":     clocksAhead("30s", aRestart, "3m"),
-		"beside a node that has no error": clocksAhead("30s", "\n  - {at: 2s, for: 4s, do: proc.wipe, on: us-east}", "3m", "3m", "3m"),
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := mustHold(t, text+"\nassert: [{always: contract}, {always: convergence}]")
-			if r.Result.At < 3*time.Minute || r.Result.At > 5*time.Minute {
-				t.Errorf("the run ended at %v, want soon after the first step of 3m has been waited out", r.Result.At)
-			}
+faults: [%s]
+assert: [{always: contract}, {always: convergence}]`,
+				strings.Join(clockRegions[:len(steps)], ", "), strings.Join(append(faults, tt.fault), ", ")))
 		})
 	}
-}
-
-func TestRunNamesTheWaitThatIsTooLong(t *testing.T) {
-	const aDayMore = "\n  - {at: 1s, for: 2s, do: clock.step, by: 24h, on: all}"
-	for text, advice := range map[string]string{
-		clocksAhead("30s", "", "61m", "61m"):       "set time.settle to 1h1m",
-		clocksAhead("30s", aDayMore, "61m", "61m"): "a run can wait for at most 24h",
-		clocksAhead("30s", aRestart, "2h"):         "set time.settle to 2h",
-	} {
-		r := wantVerdicts(t, text, map[string][]string{
-			"always: contract":    {"not checked", advice},
-			"always: convergence": {"not checked", advice},
-		})
-		wantCode(t, r, scenario.Coverage)
-	}
-}
-
-func TestRunWaitsForAnHourOrItsSettleTime(t *testing.T) {
-	testenv.LongOnly(t, "simulates two hours")
-	mustHold(t, clocksAhead("30s", "", "1h", "1h")+"\nassert: {always: contract}")
-	mustHold(t, clocksAhead("1h1m", "", "61m", "61m")+"\nassert: {always: contract}")
 }
 
 // A node whose clock is far ahead reports its clock, and the propagation bound only if it does miss
@@ -600,12 +514,12 @@ faults:
 }
 
 // The bookmarks from before the step are ahead of every clock, but the nodes have their writes.
-func TestBookmarksAreServedWhileNodesWaitForTheirClocks(t *testing.T) {
+func TestRequestsWithBookmarksSucceedAfterAllClocksAreSetBack(t *testing.T) {
 	mustHold(t, `scenario: v1
 name: bookmarks-ahead
 time: {run: 15s}
 topology: {regions: [us-east, eu-west, sa-east]}
 workload: {sessions: 30, arrival: {rate: 40/s}, mix: {get: 50%, put: 50%}, session: {bookmark: causal}}
 faults: [{at: 5s, for: 10s, do: clock.step, on: all, by: -20s}]
-assert: [{always: contract}, {always: causal}, {expect: availability, kind: get, ge: 100%}]`)
+assert: [{always: contract}, {always: causal}, {expect: availability, ge: 100%}]`)
 }

@@ -76,12 +76,12 @@ faults:
 assert: [{always: contract}, {expect: ready, on: eu-west-5, le: 27s}]`)
 }
 
-// A new node with a correct clock first reaches a fenced member that has restarted. If that member
-// admitted it, the new node would get a timestamp from the future, and would serve nothing for as
-// long as another member is down.
-func TestFencedMemberAdmitsNobody(t *testing.T) {
+// A new node with a correct clock first reaches a member whose clock was ahead, and which has
+// restarted. The new node must serve although its admission has a timestamp from the future, and
+// another member is down.
+func TestNodeThatJoinsDuringALeadServes(t *testing.T) {
 	mustHold(t, `scenario: v1
-name: fenced-member-admits-a-node
+name: join-during-a-lead
 topology: {regions: [{id: us-east, nodes: 6}]}
 time: {run: 50s}
 workload: {sessions: 6, arrival: {rate: 6/s}, mix: {put: 100%}}

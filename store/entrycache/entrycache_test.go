@@ -40,7 +40,7 @@ func entry(i int, seq uint64, valueBytes int) *store.Entry {
 		Key:     key(i),
 		Value:   make([]byte, valueBytes),
 		Seq:     seq,
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(seq)}},
+		Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(seq)}},
 	}
 }
 

@@ -30,7 +30,7 @@ func BenchmarkReplicaMemory(b *testing.B) {
 		entries[i] = &store.Entry{
 			Key:     store.Key{Namespace: "ns", Name: fmt.Sprintf("key-%05d", i*stride%keys)},
 			Value:   make([]byte, 256),
-			Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 2)}, Origin: o},
+			Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(i + 2)}, Origin: o},
 			Seq:     uint64(i/origins + 1),
 		}
 	}

@@ -34,7 +34,7 @@ func TestRangeDeletionsDoNotOverlap(t *testing.T) {
 
 			var previousEnd []byte
 			for seq := uint64(1); seq <= 3; seq++ {
-				row := store.Row{Seq: seq, Key: store.Key{Name: fmt.Sprint(seq)}, Timestamp: clock.Timestamp{Wall: int64(seq)}}
+				row := store.Row{Seq: seq, Key: store.Key{Name: fmt.Sprint(seq)}, Timestamp: clock.Timestamp{Wall: clock.Time(seq)}}
 				version := store.Version{Timestamp: row.Timestamp, Origin: origin}
 				tombstone := &store.Entry{Key: row.Key, Version: version, Seq: seq, Tombstone: true}
 				b := s.NewBatch()

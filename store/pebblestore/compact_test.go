@@ -52,7 +52,7 @@ func putTombstone(b store.Batch, key store.Key) error {
 func collectExpired(t *testing.T, s store.Store) {
 	t.Helper()
 	b := s.NewBatch()
-	_, _, err := b.Collect(clock.Timestamp{Wall: int64(2 * time.Second)}, 1000)
+	_, _, err := b.Collect(clock.Timestamp{Wall: clock.Time(2 * time.Second)}, 1000)
 	if err := errors.Join(err, b.Commit(true), b.Close()); err != nil {
 		t.Fatal(err)
 	}

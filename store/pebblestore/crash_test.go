@@ -141,7 +141,7 @@ func (loss powerLoss) check(t *testing.T) error {
 	if err != nil {
 		return err
 	}
-	if newest.Wall != int64(through) {
+	if newest.Wall != clock.Time(through) {
 		return fmt.Errorf("newest timestamp is %v at seq %d", newest, through)
 	}
 	return nil
@@ -156,7 +156,7 @@ func row(seq uint64) store.Row {
 	return store.Row{
 		Seq:       seq,
 		Key:       store.Key{Namespace: "ns", Name: fmt.Sprint(seq % keyCount)},
-		Timestamp: clock.Timestamp{Wall: int64(seq)},
+		Timestamp: clock.Timestamp{Wall: clock.Time(seq)},
 	}
 }
 

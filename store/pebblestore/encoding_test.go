@@ -37,7 +37,7 @@ func TestKeyOrder(t *testing.T) {
 func TestRowsSortByOriginThenSeq(t *testing.T) {
 	origins := rapid.Custom(func(t *rapid.T) store.Origin {
 		return store.Origin{Node: store.NodeID(texts.Draw(t, "node")), Incarnation: store.Incarnation{
-			Start: clock.Timestamp{Wall: rapid.Int64Range(0, 1<<63-1).Draw(t, "wall"), Logical: rapid.Uint32().Draw(t, "logical")},
+			Start: clock.Timestamp{Wall: clock.Time(rapid.Int64Range(0, 1<<63-1).Draw(t, "wall")), Logical: rapid.Uint32().Draw(t, "logical")},
 			Nonce: rapid.Uint32().Draw(t, "nonce"),
 		}}
 	})

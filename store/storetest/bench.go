@@ -114,7 +114,7 @@ func benchEntry(seq uint64) *store.Entry {
 	return &store.Entry{
 		Key:     store.Key{Namespace: "bench", Name: fmt.Sprintf("key-%012d", seq)},
 		Value:   benchValue,
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(seq)}, Origin: fra},
+		Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(seq)}, Origin: fra},
 		Seq:     seq,
 	}
 }

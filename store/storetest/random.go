@@ -22,11 +22,11 @@ var (
 		}
 	})
 	someTimestamps = rapid.Custom(func(t *rapid.T) clock.Timestamp {
-		return clock.Timestamp{Wall: rapid.Int64Range(0, 1<<63-1).Draw(t, "wall"), Logical: rapid.Uint32().Draw(t, "logical")}
+		return clock.Timestamp{Wall: clock.Time(rapid.Int64Range(0, 1<<63-1).Draw(t, "wall")), Logical: rapid.Uint32().Draw(t, "logical")}
 	})
 	someOrigins = rapid.Custom(func(t *rapid.T) store.Origin {
 		return store.Origin{Node: rapid.SampledFrom(someNodes).Draw(t, "node"), Incarnation: store.Incarnation{
-			Start: clock.Timestamp{Wall: rapid.Int64Range(0, 1).Draw(t, "start")},
+			Start: clock.Timestamp{Wall: clock.Time(rapid.Int64Range(0, 1).Draw(t, "start"))},
 			Nonce: rapid.Uint32Range(0, 1).Draw(t, "nonce"),
 		}}
 	})

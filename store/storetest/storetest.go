@@ -66,7 +66,7 @@ func put(name, value string, wall int64) *store.Entry {
 	return &store.Entry{
 		Key:     key(name),
 		Value:   []byte(value),
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: fra},
+		Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(wall)}, Origin: fra},
 		Seq:     uint64(wall),
 	}
 }

@@ -15,7 +15,7 @@ import (
 func TestOnlyForeignChangesDisturbARun(t *testing.T) {
 	const id = "0123"
 	const seenHash = 7 // of the value of v
-	v := store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(2*time.Second)}, Origin: store.Origin{Node: "a"}}
+	v := store.Version{Timestamp: clock.Timestamp{Wall: sim.TimeAt(2 * time.Second)}, Origin: store.Origin{Node: "a"}}
 	accepted := client.Arrival{Namespace: id, Key: "k", Version: v.String(), Own: true, At: 2 * time.Second}
 	received := accepted
 	received.Own = false
@@ -29,7 +29,7 @@ func TestOnlyForeignChangesDisturbARun(t *testing.T) {
 		return []consistency.Op{{Kind: consistency.Put, Outcome: consistency.Info, Key: "k", Hash: 8, Returned: returned}}
 	}
 	setProfile := func(at time.Duration) client.Arrival {
-		v := store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(at)}, Origin: v.Origin}
+		v := store.Version{Timestamp: clock.Timestamp{Wall: sim.TimeAt(at)}, Origin: v.Origin}
 		return client.Arrival{Namespace: profile.Set(id, profile.Fast).Key.Namespace, Key: id, Version: v.String(), At: at}
 	}
 	const wroteKey = `at 2.0 s, somebody else wrote the key "k" of this run's namespace at a`

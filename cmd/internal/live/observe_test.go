@@ -36,7 +36,7 @@ func (n *recordingNode) write(count int) {
 	for i := range count {
 		n.arrivals.Observed(node.WriteAccepted{Key: store.Key{Name: fmt.Sprint(i)}})
 	}
-	n.arrivals.Published("a", &node.ReadView{Resolved: clock.Timestamp{Wall: time.Now().Add(-time.Hour).UnixNano()}})
+	n.arrivals.Published("a", &node.ReadView{Resolved: clock.Timestamp{Wall: clock.TimeOf(time.Now().Add(-time.Hour).UnixNano())}})
 }
 
 func TestPollLosesNothingAndTakesOneRequest(t *testing.T) {

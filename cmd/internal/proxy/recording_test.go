@@ -103,7 +103,7 @@ func parse(t *testing.T, text string) (all []request) {
 }
 
 func version(n int) store.Version {
-	return store.Version{Timestamp: clock.Timestamp{Wall: int64(n)}, Origin: store.Origin{Node: "n"}}
+	return store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(n)}, Origin: store.Origin{Node: "n"}}
 }
 
 func TestAnomalies(t *testing.T) {

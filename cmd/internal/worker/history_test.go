@@ -81,7 +81,7 @@ func findLostUpdates(steps string) (online, offline []int64) {
 			e = entries[n]
 			gateway.read(call, []Read{{Key: "k", Shown: e, Newest: newest}}, false)
 		} else {
-			version := store.Version{Timestamp: clock.Timestamp{Wall: int64(len(entries))}}
+			version := store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(len(entries))}}
 			e = &store.Entry{Version: version, Value: []byte(argument), Tombstone: call.Op == Delete}
 			gateway.write(call, newest, e)
 			entries = append(entries, e)
@@ -98,7 +98,7 @@ func findLostUpdates(steps string) (online, offline []int64) {
 
 	lost, _ := recorded.Index(consistency.Options{}).LostUpdates()
 	for _, l := range lost {
-		offline = append(offline, recorded.Op(l.Put).Version.Timestamp.Wall)
+		offline = append(offline, int64(recorded.Op(l.Put).Version.Timestamp.Wall))
 	}
 	return online, offline
 }

@@ -124,7 +124,7 @@ func callOf(op Op, request int) *Call {
 
 // nthEntry returns the entry of the nth write, counted from 0.
 func nthEntry(n int) *store.Entry {
-	return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(n + 1)}}}
+	return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(n + 1)}}}
 }
 
 func TestHistoryForgetsTheOldestWriter(t *testing.T) {

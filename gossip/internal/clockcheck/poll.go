@@ -21,7 +21,7 @@ type standing uint8
 
 const (
 	undisputed standing = iota
-	disputed            // some peer contradicts it
+	disputed            // some peer contradicts it, or it needs a majority
 	outvoted
 )
 
@@ -52,15 +52,16 @@ func (s *pollSchedule) isDue(now time.Duration, current standing) bool {
 // Poll records the outcome of the vote, and returns the peers that the caller must now ask for
 // their clocks. The caller calls it in every step, and passes the responses to AddProbe.
 //
-// While all clocks agree, Poll returns no peers. Otherwise it returns all of them from time to
-// time, except those whose readings agree with the local clock and are far from expiring.
-func (t *Table) Poll(now clock.Reading) []store.NodeID {
+// While all clocks agree, Poll returns no peers, unless seeksMajority is set. Otherwise it returns
+// all of them from time to time, except those whose readings agree with the local clock and are far
+// from expiring.
+func (t *Table) Poll(now clock.Reading, seeksMajority bool) []store.NodeID {
 	votes := t.tally(now)
 	current := undisputed
 	switch {
 	case votes.skew != 0:
 		current = outvoted
-	case votes.ahead+votes.behind > 0:
+	case votes.ahead+votes.behind > 0, seeksMajority:
 		current = disputed
 	}
 	if current != outvoted {

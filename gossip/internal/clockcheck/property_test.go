@@ -99,7 +99,7 @@ func (tr trial) run(t *rapid.T, check func(now, skew time.Duration)) {
 			} else if needsProbe := table.Add(now, a.peer, a.wall); needsProbe {
 				asked = append(asked, a.peer)
 			}
-			for _, peer := range append(asked, table.Poll(now)...) {
+			for _, peer := range append(asked, table.Poll(now, false)...) {
 				if answered := a.at + delay(tr.there); a.at < tr.cutAt {
 					send(arrival{at: answered + delay(tr.back), peer: peer, wall: at(answered).Wall, isResponse: true, sent: now.Mono})
 				}

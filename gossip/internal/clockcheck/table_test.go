@@ -104,43 +104,6 @@ func TestPeerWithoutReadingHasNoOffset(t *testing.T) {
 	}
 }
 
-// nodesOf returns the nodes that the rejections are about.
-func nodesOf(rejections []clockcheck.Rejection) (nodes []store.NodeID) {
-	for _, r := range rejections {
-		nodes = append(nodes, r.Node)
-	}
-	return nodes
-}
-
-func TestRejectionsBeginAndExpire(t *testing.T) {
-	const limit = 2
-	var r clockcheck.Rejections
-	for _, step := range []struct {
-		at    time.Duration
-		id    store.NodeID
-		added bool
-	}{
-		{0, "b", true},
-		{time.Second, "a", true},
-		{2 * time.Second, "b", false}, // it is rejected already
-		{3 * time.Second, "c", false}, // there is no room
-	} {
-		if got := r.Add(at(step.at), step.id, time.Hour, limit); got != step.added {
-			t.Errorf("at %v Add(%s) = %v, want %v", step.at, step.id, got, step.added)
-		}
-	}
-	all := r.All()
-	if got := nodesOf(all); !slices.Equal(got, []store.NodeID{"a", "b"}) {
-		t.Fatalf("the rejected nodes are %v, want a and b", got)
-	}
-	if b := all[1]; b.Since != 0 {
-		t.Errorf("b is rejected since %v, want 0s, the time of its first rejection", b.Since)
-	}
-	if got := nodesOf(r.Expire(7 * time.Second)); !slices.Equal(got, []store.NodeID{"a"}) {
-		t.Errorf("the rejections of %v expire, want only a: its last timestamp came 6s ago, that of b 5s ago", got)
-	}
-}
-
 func TestCorrectionIsNoticedAtAnyTime(t *testing.T) {
 	for after := time.Second; after < 15*time.Second; after += time.Second {
 		table := tableOf(at(time.Hour), time.Hour)
@@ -202,6 +165,104 @@ func TestProbeAllowsForItsRoundTripOnly(t *testing.T) {
 		table.AddProbe(now, "b", sent.Mono, sent.Wall-int64(behind))
 		if got := table.Skew(now); got != -behind {
 			t.Errorf("Skew = %v, want %v", got, -behind)
+		}
+	}
+}
+
+func TestOnlyARecentReadingAgrees(t *testing.T) {
+	now := at(time.Hour)
+	table := tableOf(now, 0, time.Minute, -time.Minute)
+	for id, want := range map[store.NodeID]bool{"a": true, "b": false, "c": false, "unknown": false} {
+		if got := table.Agrees(now, id); got != want {
+			t.Errorf("Agrees(%s) = %t, want %t", id, got, want)
+		}
+	}
+	if table.Agrees(at(time.Hour+time.Minute), "a") {
+		t.Error("a reading that is a minute old agrees")
+	}
+}
+
+// The peer read its clock at some time during a round trip of 4 s.
+func TestBoundsEncloseTheClockOfAPeer(t *testing.T) {
+	const roundTrip, since, drift = 4 * time.Second, 2 * time.Second, time.Millisecond
+	now := at(time.Hour)
+	table := tableOf(now)
+	table.AddProbe(now, "a", now.Mono-roundTrip, now.Wall)
+
+	later := at(now.Mono + since)
+	want := later.Wall
+	later.Wall += int64(time.Hour) // the local wall clock does not matter
+	if earliest, latest := table.Bounds(later, "a"); earliest != want || latest != want+int64(roundTrip+drift) {
+		t.Errorf("the clock is between %v and %v ahead, want 0s and %v",
+			time.Duration(earliest-want), time.Duration(latest-want), roundTrip+drift)
+	}
+	if earliest, latest := table.Bounds(now, "b"); earliest != 0 || latest != 0 {
+		t.Errorf("Bounds of an unknown clock = %d, %d, want 0, 0", earliest, latest)
+	}
+	if earliest, latest := table.Bounds(at(now.Mono+time.Minute), "a"); earliest != 0 || latest != 0 {
+		t.Errorf("Bounds of an expired reading = %d, %d, want 0, 0", earliest, latest)
+	}
+}
+
+func TestWitnessShowsTheTimeFromBeforeAStep(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		step, peer time.Duration // how far the local clock and that of the peer are ahead
+		age        time.Duration // of the reading
+		want       bool
+	}{
+		{"only the local clock has jumped ahead", time.Hour, 0, 0, true},
+		{"only the local clock was set back", -time.Hour, 0, 0, true},
+		{"both clocks have jumped", time.Hour, time.Hour, 0, false},
+		{"the peer shows a third time", time.Hour, time.Minute, 0, false},
+		{"a delay explains the step", time.Second, 0, 0, false},
+		{"the reading has expired", time.Hour, 0, time.Minute, false},
+	} {
+		table := tableOf(at(time.Hour), tt.peer)
+		kept := at(time.Hour + tt.age)
+		now := clock.Reading{Wall: kept.Wall + int64(tt.step), Mono: kept.Mono}
+		if _, found := table.Witness(now, kept.Wall); found != tt.want {
+			t.Errorf("%s: there is a witness: %t, want %t", tt.name, found, tt.want)
+		}
+	}
+}
+
+// After a suspension, the old readings show the old time too. Only the time of the probe tells them
+// from the reading of a real witness.
+func TestWitnessSaysWhenItWasAsked(t *testing.T) {
+	kept := at(time.Hour)
+	table := tableOf(kept, 0, 0)
+	now := clock.Reading{Wall: kept.Wall + int64(time.Hour), Mono: kept.Mono}
+	if askedAt, found := table.Witness(now, kept.Wall); !found || askedAt != 0 {
+		t.Errorf("Witness = %v, %t before any probe, want 0s, true", askedAt, found)
+	}
+
+	sent := now.Mono - time.Second
+	table.AddProbe(now, "a", sent, kept.Wall)
+	table.AddProbe(now, "b", now.Mono, now.Wall) // it was asked later, but is no witness
+	if askedAt, found := table.Witness(now, kept.Wall); !found || askedAt != sent {
+		t.Errorf("Witness = %v, %t, want %v, true", askedAt, found, sent)
+	}
+}
+
+// No clock contradicts the local one here, and a has just reported its own.
+func TestPollForAMajorityAsksThePeersWithoutAReading(t *testing.T) {
+	table := tableOf(at(time.Hour), 0)
+	for _, step := range []struct {
+		name          string
+		after         time.Duration
+		seeksMajority bool
+		want          []store.NodeID
+	}{
+		{"no majority is needed", 0, false, nil},
+		{"a majority is needed", 0, true, []store.NodeID{"b"}},
+		{"a moment later", time.Millisecond, true, nil},
+		{"b has not answered", time.Second, true, []store.NodeID{"b"}},
+		{"the reading of a will expire soon", 15 * time.Second, true, []store.NodeID{"a", "b"}},
+		{"it is no longer needed", time.Minute, false, nil},
+	} {
+		if got := table.Poll(at(time.Hour+step.after), step.seeksMajority); !slices.Equal(got, step.want) {
+			t.Errorf("%s: Poll = %v, want %v", step.name, got, step.want)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (v *voter) run(d time.Duration) (outvoted time.Duration) {
 				asked = append(asked, id)
 			}
 		}
-		v.pending = slices.Concat(asked, v.table.Poll(now))
+		v.pending = slices.Concat(asked, v.table.Poll(now, false))
 		v.probes += len(v.pending)
 		if v.table.Skew(now) != 0 {
 			outvoted += tick
@@ -173,10 +173,10 @@ func TestPauseFollowsAPollAtTimeZero(t *testing.T) {
 	table := clockcheck.NewTable(&peerList{"a", "b"}, tolerated, unknownRTT)
 	start := clock.Reading{Wall: at(0).Wall}
 	table.Add(start, "a", at(time.Minute).Wall)
-	if asked := table.Poll(start); len(asked) == 0 {
+	if asked := table.Poll(start, false); len(asked) == 0 {
 		t.Fatal("a disputed clock starts no poll")
 	}
-	if asked := table.Poll(start); len(asked) > 0 {
+	if asked := table.Poll(start, false); len(asked) > 0 {
 		t.Errorf("%v are asked twice in the same instant", asked)
 	}
 }

@@ -25,7 +25,7 @@ func newReplica(entries int) (r replica) {
 		r = append(r, &store.Entry{
 			Key:     store.Key{Name: fmt.Sprintf("%04d", i)},
 			Value:   make([]byte, 10),
-			Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i)}},
+			Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(i)}},
 		})
 	}
 	return r

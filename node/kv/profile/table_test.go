@@ -27,6 +27,8 @@ type replica struct {
 	now    clock.Reading
 	lag    time.Duration // staleness of subsequent views
 	silent bool          // a member is silent, so that only the region staleness stays at lag
+
+	resolved clock.Reading // when the resolved timestamp was current
 }
 
 func newReplica(t *testing.T, cfg profile.Config) *replica {
@@ -51,17 +53,17 @@ func (r *replica) wait(d time.Duration) {
 	r.now.Mono += d
 	entries, err := r.disk.Snapshot()
 	vector, vectorErr := r.disk.VersionVector()
-	ackedThrough := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
-	resolved := ackedThrough
-	if r.silent {
-		resolved = r.view.Resolved
+	acked := clock.Reading{Wall: r.now.Wall - int64(r.lag), Mono: r.now.Mono - r.lag}
+	if !r.silent {
+		r.resolved = acked
 	}
 	r.view = node.ReadView{
-		Entries:      entries,
-		Vector:       vector,
-		Resolved:     resolved,
-		AckedThrough: ackedThrough,
-		Clock:        r.now,
+		Entries:  entries,
+		Vector:   vector,
+		Resolved: clock.Timestamp{Wall: clock.TimeOf(r.resolved.Wall)},
+		Currency: node.NewCurrency(r.resolved, acked),
+		Wall:     r.now.Wall,
+		Clock:    r.now,
 		Epoch: membership.Epoch{Members: []membership.Member{
 			{Node: far, Region: "there"},
 			{Node: near, Region: "here"},
@@ -74,7 +76,7 @@ func (r *replica) wait(d time.Duration) {
 // receive applies a write that was made age ago, and publishes a view. That takes a nanosecond,
 // which the tests subtract from their waits where the exact time matters.
 func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
-	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
+	v := store.Version{Timestamp: clock.Timestamp{Wall: clock.TimeOf(r.now.Wall).Add(-age)}, Origin: store.Origin{Node: from}}
 	e := &store.Entry{
 		Key:       w.Key,
 		Value:     w.Value,

@@ -42,7 +42,6 @@ func (c largeCluster) Status() (s client.Status) {
 		s.Peers = append(s.Peers, client.Peer{ID: id, Name: label, Region: label, Peer: address, API: address, DialError: address})
 		s.Links = append(s.Links, client.Link{Region: label})
 		s.Mismatches = append(s.Mismatches, client.Mismatch{ID: id, Name: label})
-		s.ClockRejected = append(s.ClockRejected, client.ClockRejected{ID: id, Name: label})
 		s.Network.Lossy = append(s.Network.Lossy, label)
 	}
 	id := store.NodeID(strings.Repeat("f", 32))

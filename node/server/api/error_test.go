@@ -74,6 +74,7 @@ func TestPrepareError(t *testing.T) {
 		{fmt.Errorf("no room: %w", api.ErrOverloaded), 503, false},
 		{api.ErrStopped, 503, false},
 		{node.ErrNotReady, 503, false},
+		{node.ErrClockJumped, 503, false},
 		{context.Canceled, 503, false},
 		{context.DeadlineExceeded, 503, false},
 		{errors.New("disk on fire"), 500, true},

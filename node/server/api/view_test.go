@@ -91,7 +91,11 @@ func TestAwaitViewSetsStaleness(t *testing.T) {
 }
 
 func TestStalenessOfRegionIgnoresASilentMember(t *testing.T) {
-	b := changedView{Backend: newStale(t, time.Second), change: func(view *node.ReadView) { view.Resolved.Wall -= int64(time.Minute) }}
+	silence := func(view *node.ReadView) {
+		since := clock.Reading{Wall: view.Clock.Wall - int64(time.Minute), Mono: view.Clock.Mono - time.Minute}
+		view.Currency = node.NewCurrency(since, view.Clock)
+	}
+	b := changedView{Backend: newStale(t, time.Second), change: silence}
 	limit := []string{"Hearsay-Max-Staleness", "3", "Hearsay-Wait", "0"}
 	ofRegion := []string{"Hearsay-Staleness-Of", "region"}
 
@@ -201,7 +205,7 @@ func TestAwaitViewSetsStalenessAtTimeout(t *testing.T) {
 
 // unknownStaleness returns b as a backend that does not know how stale it is.
 func unknownStaleness(b *apitest.Backend) api.Backend {
-	return changedView{Backend: b, change: func(view *node.ReadView) { view.AckedThrough = clock.Timestamp{} }}
+	return changedView{Backend: b, change: func(view *node.ReadView) { view.Currency = node.Currency{} }}
 }
 
 func TestAwaitViewRejectsUnknownStaleness(t *testing.T) {

@@ -38,8 +38,8 @@
 //
 // Some timestamps cannot be trusted. The discarded write of a removed node has a node.Past instead,
 // and only the versions in that count as earlier. An entry that is later than its backup or the
-// restore, by more than twice the maximum skew, has an empty Past. [Return] is the merge with which
-// a node that was removed for its clock brings its writes back.
+// restore, by more than twice the maximum skew, has an empty Past. A discarded write that loses is
+// also listed as a conflict, because the cluster has never had its value.
 //
 // The Revive option writes the keys that the cluster may never have had. This case arises with the
 // backup of a removed node, whose writes were discarded: a later deletion of the key may already

@@ -3,8 +3,8 @@ package backup_test
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +28,7 @@ func (b target) fromAhead(t *testing.T, ns string, taken time.Time, pasts map[st
 	if err != nil {
 		t.Fatal(err)
 	}
-	version := store.Version{Timestamp: clock.Timestamp{Wall: b.wall() + int64(time.Hour)}, Origin: store.Origin{Node: h.Node}}
+	version := store.Version{Timestamp: clock.Timestamp{Wall: clock.TimeOf(b.wall()).Add(time.Hour)}, Origin: store.Origin{Node: h.Node}}
 	add := func(namespace, name, value string) {
 		e := backup.Entry{Namespace: namespace, Name: []byte(name), Version: version, Seq: 1, Size: int64(len(value)), Past: pasts[name]}
 		added := w.Add(e)
@@ -84,24 +84,62 @@ func TestBackupFromTheFutureFillsANewCluster(t *testing.T) {
 	fresh.wantDump(t, ns, old.dump(t, ns))
 }
 
-// The node returns after the cluster has forgotten the deletions of that time.
-func TestReturnLeavesAKeyThatMayHaveBeenDeleted(t *testing.T) {
+// The file is restored after the cluster has forgotten the deletions of that time.
+func TestDiscardedWriteLeavesAKeyThatMayHaveBeenDeleted(t *testing.T) {
 	b := newTarget(t)
 	ns := b.create(t, "n")
 	b.put(t, ns, "changed", "first")
-	written := clock.Timestamp{Wall: b.wall()}
-	past := &node.Past{Seen: store.CausalContext{Through: written.Next()}, After: written}
-	file := b.fromAhead(t, ns, time.Unix(0, written.Wall), map[string]*node.Past{"changed": past, "k": past}, "changed", "k")
+	past := b.pastOfNow()
+	file := b.fromAhead(t, ns, time.Unix(0, b.wall()), map[string]*node.Past{"changed": past, "k": past}, "changed", "k")
 	b.delete(t, ns, "k")
 	b.collect(t, ns, "k")
 
-	var report client.RestoreReport
-	err := backup.Return(t.Context(), bytes.NewReader(file), b, api.NewUploads(b.Staging()), func(r client.RestoreReport) { report = r })
+	report, err := backup.Restore(t.Context(), bytes.NewReader(file), b, api.NewUploads(b.Staging()), client.RestoreOptions{})
 	wantError(t, err, `may have been deleted since the backup: "k"`)
 	b.wantValueOfK(t, ns, "")
 	if got, want := report.Replaced.String(), `"changed" in namespace "n"`; got != want {
-		t.Errorf("Return has replaced %s, want %s", got, want)
+		t.Errorf("Restore has replaced %s, want %s", got, want)
 	}
+}
+
+// pastOfNow returns the Past of a write whose node had seen all writes so far.
+func (b target) pastOfNow() *node.Past {
+	now := clock.Timestamp{Wall: clock.TimeOf(b.wall())}
+	return &node.Past{Seen: store.CausalContext{Through: now.Next()}, After: now}
+}
+
+func TestDiscardedWriteThatLosesIsListedOnce(t *testing.T) {
+	b := newTarget(t)
+	ns := b.create(t, "n")
+	b.put(t, ns, "restored", "first")
+	past := b.pastOfNow()
+	file := b.fromAhead(t, ns, time.Unix(0, b.wall()), map[string]*node.Past{"k": past, "restored": past}, "k", "restored")
+	b.elapse(time.Second)
+	b.put(t, ns, "k", "unseen")
+	wantConflicts := func(when string, want ...string) {
+		t.Helper()
+		v := b.View()
+		defer v.Close()
+		var got []string
+		for _, c := range v.ReadView.Conflicts {
+			got = append(got, c.Key.Name+": "+c.LoserExcerpt.Prefix+" lost to "+c.WinnerExcerpt.Prefix)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s, the conflicts are %q, want %q", when, got, want)
+		}
+	}
+
+	b.mustRestore(t, file, client.RestoreOptions{DryRun: true})
+	wantConflicts("after a dry run")
+	if report := b.mustReport(t, b, file, client.RestoreOptions{}); report.Superseded.Count != 1 || report.Kept != 1 {
+		t.Errorf("Restore = %+v, want one key kept and listed", report)
+	}
+	wantConflicts("after the restore", "k: ahead lost to unseen")
+
+	b.put(t, ns, "k", "decided")
+	b.put(t, ns, "restored", "seen")
+	b.mustRestore(t, file, client.RestoreOptions{})
+	wantConflicts("after new writes and another restore", "k: ahead lost to unseen")
 }
 
 func TestRestoreUnderAClockThatIsAheadKeepsValuesThatExpire(t *testing.T) {
@@ -118,21 +156,4 @@ func TestRestoreUnderAClockThatIsAheadKeepsValuesThatExpire(t *testing.T) {
 			t.Errorf("%s = %+v, want the value written", name, got)
 		}
 	}
-}
-
-func TestReturnOfADamagedFileChangesNothing(t *testing.T) {
-	b := newTarget(t)
-	ns := b.create(t, "n")
-	keys := []string{"k"}
-	for i := range 1000 { // more than one batch
-		keys = append(keys, fmt.Sprint("more-", i))
-	}
-	past := &node.Past{After: clock.Timestamp{Wall: b.wall()}}
-	file := b.fromAhead(t, ns, time.Unix(0, b.wall()), map[string]*node.Past{"k": past}, keys...)
-
-	err := backup.Return(t.Context(), bytes.NewReader(file[:len(file)-100]), b, api.NewUploads(b.Staging()), func(client.RestoreReport) {})
-	if !errors.Is(err, backup.ErrDamaged) {
-		t.Errorf("Return = %v, want ErrDamaged", err)
-	}
-	b.wantValueOfK(t, ns, "")
 }

@@ -18,12 +18,12 @@ import (
 	"hearsay/node/wan"
 )
 
-// A systemClock counts Mono from its start, and Wall from 1970.
+// A systemClock counts Mono from its start, and Wall from 1970. It reports a minute of sleep.
 type systemClock struct{ start time.Time }
 
 func (s systemClock) Read() clock.Reading {
 	d := time.Since(s.start)
-	return clock.Reading{Wall: int64(d), Mono: d}
+	return clock.Reading{Wall: int64(d), Mono: d, Slept: time.Minute}
 }
 
 func newMachine() *chaos.Machine {
@@ -60,6 +60,9 @@ func TestClock(t *testing.T) {
 				r := m.Clock().Read()
 				if wall, mono := time.Duration(r.Wall)-10*time.Second, r.Mono-10*time.Second; wall != tt.wall || mono != tt.mono {
 					t.Errorf("after 10 s the clocks have gained %v and %v, want %v and %v", wall, mono, tt.wall, tt.mono)
+				}
+				if r.Slept != time.Minute {
+					t.Errorf("Slept = %v, want the minute that the system reports", r.Slept)
 				}
 				m.Apply(nil)
 				<-time.After(time.Second)

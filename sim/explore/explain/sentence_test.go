@@ -15,7 +15,9 @@ import (
 
 const ms = time.Millisecond
 
-func version(wall int64) store.Version { return store.Version{Timestamp: clock.Timestamp{Wall: wall}} }
+func version(wall clock.Time) store.Version {
+	return store.Version{Timestamp: clock.Timestamp{Wall: wall}}
+}
 
 // newStory returns a run in which a client writes k on a at 10 ms. At 100 ms session 7 reads k on b
 // and finds nothing.

@@ -37,7 +37,7 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 	var previous store.Version
 	for i := range uint64(writes) {
 		asked := time.Duration(i) * spacing
-		written := store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 1)}, Origin: origin}
+		written := store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(i + 1)}, Origin: origin}
 		arrived, acked := q.write(seed, i, q.coordinator(seed, "writer", i))
 		op := consistency.Op{Session: consistency.NoSession, Node: node, Key: key, Kind: consistency.Put, Hash: i, Version: written}
 		op.Invoked, op.Returned = asked, asked+acked

@@ -5,8 +5,8 @@
 // violates an invariant when all clauses are on, and they find a counterexample for each clause
 // that safety depends on.
 //
-// The models are Replication, Leases, Ahead and Init. DESIGN.md describes what they cover and what
-// they leave out.
+// The models are Replication, Leases and Init. DESIGN.md describes what they cover and what they
+// leave out.
 package spec
 
 import (
@@ -42,9 +42,6 @@ type System[S comparable] interface {
 type Step struct {
 	Text            string
 	Node, Peer, Arg uint8
-	// External is true for a step that is caused by a client, a fault or the passing of time. The
-	// cluster cannot rely on such steps to make progress.
-	External bool
 }
 
 func (s Step) String() string {

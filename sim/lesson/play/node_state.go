@@ -135,11 +135,14 @@ type clocks struct {
 }
 
 func (r *recorder) timestamp(t clock.Timestamp) Timestamp {
-	return Timestamp{Wall: r.wall(t.Wall), Logical: t.Logical}
+	return Timestamp{Wall: r.stamp(t.Wall), Logical: t.Logical}
 }
 
 // wall converts nanoseconds since the Unix epoch to a time relative to time 0.
 func (r *recorder) wall(unix int64) Millis { return r.since(time.Duration(unix - sim.RunStart)) }
+
+// stamp is like wall, for a cluster time.
+func (r *recorder) stamp(t clock.Time) Millis { return r.wall(int64(t)) }
 
 func (in *inspector) Start(c sim.Cluster, stats *sim.Stats) {
 	in.Observer.Start(c, stats)
@@ -361,7 +364,7 @@ func (in *inspector) heard(members []gossip.MemberProgress) []*Millis {
 	for _, m := range members {
 		i := in.cluster.Machine(m.Node).Index()
 		if !m.Complete.IsZero() {
-			times[i] = Millis(math.Floor(float64(in.r.wall(m.Complete.Wall))))
+			times[i] = Millis(math.Floor(float64(in.r.stamp(m.Complete.Wall))))
 			heard[i] = &times[i]
 		}
 	}
@@ -385,7 +388,7 @@ func (in *inspector) addBookmark(person int, b store.Bookmark) {
 		next.Dots = append(next.Dots, in.dot(d.Origin, d.Seq))
 	}
 	// A timestamp from before the run covers no write.
-	if through := clock.Later(b.Through, b.Stable); through.Wall > sim.RunStart {
+	if through := clock.Later(b.Through, b.Stable); through.Wall > sim.TimeAt(0) {
 		next.Through = in.known(through)
 	}
 	in.r.out.Bookmarks = append(in.r.out.Bookmarks, next)

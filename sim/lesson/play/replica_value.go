@@ -167,7 +167,7 @@ func (r *recorder) recordValue(key string, node int) {
 func (r *recorder) whyWon(conflict node.ConflictResolved) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms",
-			r.name(r.results[r.writers[v]].origin), r.quoteVersion(v), r.wall(v.Timestamp.Wall))
+			r.name(r.results[r.writers[v]].origin), r.quoteVersion(v), r.stamp(v.Timestamp.Wall))
 	}
 	text := " The later timestamp wins: " + stamp(conflict.Winner) + ", and " + stamp(conflict.Loser) + "."
 	if conflict.Winner.Timestamp == conflict.Loser.Timestamp {

@@ -19,6 +19,9 @@ type StampedWrite struct {
 	Timestamp Timestamp `json:"timestamp"`
 }
 
+// sameTime is the least difference between a timestamp and a wall clock that a text can show.
+const sameTime Millis = 1
+
 // analyzeClocks explains the timestamps of the writes to the first key that is written, and orders
 // the same writes by wall clock as a what-if. The outcome is "wall clocks agree" if both orders
 // have the same winner, and "wall clocks differ" otherwise.
@@ -75,15 +78,22 @@ func (r *recorder) analyzeClocks() {
 func (r *recorder) noteTimestamp(write int) StampedWrite {
 	node := r.out.Operations[write].Node
 	entry := r.out.stored(node, write)
-	w := StampedWrite{Write: write, At: r.resultOf(write).accepted, Wall: entry.Timestamp.Wall, Timestamp: entry.Timestamp}
-	if w.Timestamp.Logical == 0 {
-		r.note(entry.At, "%s has stamped %s with %v: its wall clock in ms, and a counter of 0. It had seen no later timestamp.",
-			r.name(node), r.quoteWrite(write), w.Timestamp)
-	} else {
-		w.Wall = r.out.readingAt(node, w.At).Wall
-		r.note(entry.At, "%s has stamped %s with %v. Its wall clock showed only %s, "+
-			"so it kept the latest time that it had seen, and raised a counter.",
-			r.name(node), r.quoteWrite(write), w.Timestamp, w.Wall.exact())
+	w := StampedWrite{Write: write, At: r.resultOf(write).accepted, Timestamp: entry.Timestamp}
+	w.Wall = r.out.readingAt(node, w.At).Wall
+	stamped := fmt.Sprintf("%s has stamped %s with %v", r.name(node), r.quoteWrite(write), w.Timestamp)
+	switch ahead := w.Timestamp.Wall - w.Wall; {
+	case w.Timestamp.Logical > 0:
+		r.note(entry.At, "%s. Its wall clock showed only %s, so it kept the latest time that it had seen, and raised a counter.",
+			stamped, w.Wall.exact())
+	case ahead.abs() < sameTime:
+		w.Wall = w.Timestamp.Wall
+		r.note(entry.At, "%s: its wall clock in ms, and a counter of 0. It had seen no later timestamp.", stamped)
+	case ahead > 0:
+		r.note(entry.At, "%s. Its wall clock showed only %s, but timestamps never go back, "+
+			"so it has counted on from the latest time that it knew.", stamped, w.Wall.exact())
+	default:
+		r.note(entry.At, "%s. Its wall clock had jumped to %s, but another node still showed the old time, so it went by that.",
+			stamped, w.Wall.exact())
 	}
 	r.out.Stamps = append(r.out.Stamps, Stamp{At: entry.At, Node: node, Text: w.Timestamp.String(), Write: write})
 	return w
@@ -106,13 +116,15 @@ func (r *recorder) decideWinner(last, winner StampedWrite) {
 		r.decide(settled, "%s and %s both have the timestamp %v. In a tie the IDs of their nodes decide, so %[1]s stays.",
 			r.quoteWrite(winner.Write), value, last.Timestamp)
 	case r.received(op.Node, winner.Write) == never:
-		r.decide(settled, "%s has the highest timestamp, %v, but %s does not store it during this run. "+
-			"A node accepts a write only if it arrives, and is not stamped too far in the future.",
+		r.decide(settled, "%s has the highest timestamp, %v, but it does not reach %s during this run.",
 			r.quoteWrite(winner.Write), winner.Timestamp, here)
 	case last != winner:
 		r.decide(settled, "%s had not seen %s, so it stamped %s with only %v. The highest timestamp wins: "+
 			"%[2]s stays with %[5]v, although it was written first.",
 			here, r.quoteWrite(winner.Write), value, last.Timestamp, winner.Timestamp)
+	case last.Timestamp.Logical == 0 && last.Timestamp.Wall != last.Wall:
+		r.decide(settled, "%s’s wall clock showed %s, but it counted on from the latest time that it trusted, and stamped %s with %v. "+
+			"The highest timestamp wins, so %[3]s stays.", here, last.Wall.exact(), value, last.Timestamp)
 	case last.Timestamp.Logical == 0:
 		r.decide(settled, "%s’s wall clock had passed every timestamp that it had seen, so it stamped %s with its own time, %v. "+
 			"The highest timestamp wins, so %[2]s stays.", here, value, last.Timestamp)

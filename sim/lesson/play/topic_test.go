@@ -105,7 +105,7 @@ func TestCaptionsOfChangedScenes(t *testing.T) {
 		{
 			name: "the highest timestamp does not arrive", lesson: "two-clocks",
 			action: play.Action{Do: "net.isolate"},
-			want:   "Frankfurt does not store it",
+			want:   "it does not reach Frankfurt",
 		},
 	} {
 		r := playIn(t, loadLesson(c.lesson), play.Request{Seed: 1, Setting: c.setting, Actions: []play.Action{c.action}})

@@ -54,7 +54,7 @@ func TestBackupAndRestore(t *testing.T) {
 	t.Run("restore keeps a later write", func(t *testing.T) {
 		must(t, "kv", "key", "put", "k", "later", "-n", "notes", "--api", api)
 		out := must(t, "cluster", "restore", file, "--admin", c.URL())
-		wantText(t, out, "3 keys unchanged", " 0 keys written", `a later write or deletion: "k" in namespace "notes"`+"\n")
+		wantText(t, out, "3 keys unchanged", " 0 keys written", `a later or concurrent write or deletion: "k" in namespace "notes"`+"\n")
 		if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", api); got != "later" {
 			t.Errorf("k = %q, want what was put later", got)
 		}

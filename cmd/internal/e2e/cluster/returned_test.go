@@ -17,8 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// A wrongClock is a cluster in which eu-west has taken writes while its clock was an hour ahead,
-// and us-east has then changed some of the same keys.
+// A wrongClock is a cluster in which eu-west has taken writes while it was cut off and its clock
+// was an hour ahead. us-east has then changed some of the same keys.
 type wrongClock struct {
 	*nodetest.Cluster
 	dir       string
@@ -33,8 +33,7 @@ var afterReturn = map[string]string{
 	"created": "ahead", "changed": "ahead", "large": largeText, "ttl": "ahead", "absolute": "ahead", "overwritten": "later",
 }
 
-// writeUnderWrongClock calls beforeStep once both regions have the first values.
-func writeUnderWrongClock(t *testing.T, c *nodetest.Cluster, dir string, beforeStep func()) wrongClock {
+func writeUnderWrongClock(t *testing.T, c *nodetest.Cluster, dir string) wrongClock {
 	t.Helper()
 	write := func(region, namespace, key, value string, opts ...client.WriteOption) {
 		t.Helper()
@@ -59,7 +58,12 @@ func writeUnderWrongClock(t *testing.T, c *nodetest.Cluster, dir string, beforeS
 	if err := c.Settle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	beforeStep()
+	c.Isolate("eu-west")
+	if !harness.AwaitTrue(func() bool { return c.Ready() != nil }) {
+		t.Fatal("the nodes stay connected")
+	}
+	w := wrongClock{Cluster: c, dir: dir, wroteAt: time.Now(), expiresAt: time.Now().Add(2 * time.Hour)}
+	write("eu-west", "notes", "ttl", "ahead", client.TTL(10*time.Minute)) // a node refuses this after the step
 	step := fault.Fault{Spec: fault.ClockStep{By: time.Hour}, On: []string{"eu-west"}, For: time.Hour}
 	if err := c.Inject(step); err != nil {
 		t.Fatal(err)
@@ -71,8 +75,6 @@ func writeUnderWrongClock(t *testing.T, c *nodetest.Cluster, dir string, beforeS
 	write("eu-west", "notes", "deleted ahead", "")
 	write("eu-west", "notes", "large", largeText)
 	write("eu-west", "new", "k", "ahead")
-	w := wrongClock{Cluster: c, dir: dir, wroteAt: time.Now(), expiresAt: time.Now().Add(2 * time.Hour)}
-	write("eu-west", "notes", "ttl", "ahead", client.TTL(time.Minute))
 	write("eu-west", "notes", "absolute", "ahead", client.ExpireAt(w.expiresAt))
 
 	write("us-east", "notes", "overwritten", "later")
@@ -132,32 +134,12 @@ func (w wrongClock) wantWritesBack(t *testing.T) {
 	if e, err := at.Get(t.Context(), "new", "k"); string(e.Value) != "ahead" {
 		t.Errorf("the key of the new namespace is %q, %v", e.Value, err)
 	}
-	if ttl := expires["ttl"].Sub(w.wroteAt); (ttl - time.Minute).Abs() > 3*time.Second {
-		t.Errorf("the value with a TTL of a minute lives for %v", ttl)
+	if ttl := expires["ttl"].Sub(w.wroteAt); (ttl - 10*time.Minute).Abs() > 3*time.Second {
+		t.Errorf("the value with a TTL of ten minutes lives for %v", ttl)
 	}
 	if got, want := expires["absolute"].Unix(), w.expiresAt.Unix(); got != want {
 		t.Errorf("the absolute expiration time is %d, want %d", got, want)
 	}
-}
-
-func TestNodeRemovedForItsClockBringsItsWritesBack(t *testing.T) {
-	testenv.LongOnly(t, "waits for a removal")
-	t.Parallel()
-	cfg := nodetest.DefaultConfig()
-	cfg.Dir = t.TempDir()
-	c := harness.Start(t, cfg)
-	old := idsOfEurope(c)
-	w := writeUnderWrongClock(t, c, cfg.Dir, func() {})
-	c.Heal()
-
-	w.awaitRejoin(t, old)
-	if !harness.AwaitTrue(func() bool { return len(w.backups(t, "returning-*")) == 0 }) {
-		t.Fatal("the node does not finish its merge")
-	}
-	if files := w.backups(t, "*.backup"); files != nil {
-		t.Errorf("the node keeps %q", files)
-	}
-	w.wantWritesBack(t)
 }
 
 // Nothing is merged implicitly after an operator has removed a node. Three members are needed for
@@ -169,13 +151,7 @@ func TestFileOfAForgottenNodeRevivesNothing(t *testing.T) {
 	cfg.Dir = t.TempDir()
 	c := harness.Start(t, cfg)
 	old := idsOfEurope(c)
-	isolate := func() {
-		c.Isolate("eu-west")
-		if !harness.AwaitTrue(func() bool { return c.Ready() != nil }) {
-			t.Fatal("the nodes stay connected")
-		}
-	}
-	w := writeUnderWrongClock(t, c, cfg.Dir, isolate)
+	w := writeUnderWrongClock(t, c, cfg.Dir)
 	must(t, "cluster", "forget", "eu-west-1", "--force", "--admin", c.URL())
 	c.Heal()
 
@@ -189,4 +165,11 @@ func TestFileOfAForgottenNodeRevivesNothing(t *testing.T) {
 	}
 	must(t, "cluster", "restore", files[0], "--admin", c.URL())
 	w.wantWritesBack(t)
+
+	must(t, "cluster", "restore", files[0], "--admin", c.URL())
+	conflicts := must(t, "cluster", "conflicts", "--admin", c.URL())
+	wantText(t, conflicts, `"overwritten": "ahead", written by eu-west-1 before its removal, was not restored over "later", written by us-east-1`)
+	if n := strings.Count(conflicts, `notes "`); n != 3 {
+		t.Errorf("after two restores the conflicts are\n%s\nwant one for each of the 3 keys that us-east has changed", conflicts)
+	}
 }

@@ -50,8 +50,10 @@ type backend struct {
 }
 
 func (b *backend) View() *kv.View {
-	now := time.Now().UnixNano()
-	return &kv.View{Now: clock.Reading{Wall: now}, ReadView: &node.ReadView{Entries: b, Resolved: clock.Timestamp{Wall: now}}}
+	now := clock.Reading{Wall: time.Now().UnixNano()}
+	view := &node.ReadView{Entries: b, Clock: now, Wall: now.Wall, Currency: node.NewCurrency(now, now)}
+	view.Resolved.Wall = clock.TimeOf(now.Wall)
+	return &kv.View{Now: now, ReadView: view}
 }
 
 func (*backend) Alive() error                 { return nil }

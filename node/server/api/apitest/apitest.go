@@ -317,7 +317,7 @@ func (b *Backend) AwaitLease() {
 func BookmarkOfOrigins(n int, at time.Time) store.Bookmark {
 	var b store.Bookmark
 	for i := range n {
-		t := clock.Timestamp{Wall: at.UnixNano() + int64(i)}
+		t := clock.Timestamp{Wall: clock.TimeOf(at.UnixNano() + int64(i))}
 		origin := store.Origin{
 			Node:        store.NodeID(fmt.Sprintf("%032x", i)),
 			Incarnation: store.Incarnation{Start: t, Nonce: math.MaxUint32},

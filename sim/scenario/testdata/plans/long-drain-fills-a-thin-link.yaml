@@ -1,5 +1,5 @@
-# eu-central-1 drains, but nobody accepts its writes from the future. Its requests for statuses must
-# not fill the thin link between the regions, or no ballot for its removal ever ends.
+# eu-central-1 drains after its clock was ahead. Its requests for statuses must not fill the thin
+# link between the regions, or no ballot for its removal ever ends.
 plan: v1
 seed: 812865
 start: members

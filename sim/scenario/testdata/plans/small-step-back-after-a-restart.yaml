@@ -1,5 +1,5 @@
-# A node restarts, and waits for its clock to pass its earlier timestamps. A small step back then takes the clock below them again.
-# The node has begun to accept writes, and must continue to.
+# A node restarts with its clock behind its earlier timestamps. Just after the clock has passed
+# them, a small step back takes it below them again.
 plan: v1
 seed: 1799414908001991
 for: 2.370071554s

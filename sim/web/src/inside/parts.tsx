@@ -85,6 +85,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
           The <b>wall clock</b> is the machine’s own, and can be wrong. The <b>hybrid logical clock</b> is the highest
           timestamp that the node has seen on a write or given out, for a write or a status message. A new write gets
           the wall clock’s time or, if that is not higher, the hybrid clock’s time with a counter, as in (420 ms, 1).
+          After a clock was far ahead, timestamps instead rise at half speed until the wall clocks have caught up.
         </>
       ),
       rows: [
@@ -201,7 +202,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
       about: (
         <>
           Even when nobody writes, nodes keep telling each other up to which time their writes are complete. A node’s{" "}
-          <b>staleness</b> is how far its wall clock is past the oldest of those times, plus half a second in case the
+          <b>staleness</b> is the age of the oldest of those times, plus half a second in case the
           clocks differ. The node has every confirmed write that is older than that.
         </>
       ),

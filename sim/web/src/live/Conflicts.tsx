@@ -29,6 +29,9 @@ function Side({ update, other }: { update: Update; other: Update }) {
   return update.deleted ? <NoValue text="deleted" /> : <Value value={update} others={[other]} colour={colourOf(update, [other])} />;
 }
 
+/** A node reports no gap if it cannot tell the order, as for the write of a removed node. */
+const timing = (gap: number) => (gap > 0 ? `${duration(gap)} after` : "concurrently with");
+
 interface Props extends Loaded<Conflict[]> {
   /** Whether a screen reader speaks each new conflict. */
   spoken: boolean;
@@ -58,7 +61,7 @@ export function Conflicts({ value: conflicts = [], error, spoken, invites }: Pro
               <Side update={loser} other={winner} /> lost to <Side update={winner} other={loser} />
             </p>
             <p class="note">
-              <span>{writerOf(winner)}</span> wrote {duration(msBetween(loser.at, winner.at))} after{" "}
+              <span>{writerOf(winner)}</span> wrote {timing(msBetween(loser.at, winner.at))}{" "}
               <span>{writerOf(loser)},</span>
               {doubtful && " perhaps"} without having seen its write.
             </p>
