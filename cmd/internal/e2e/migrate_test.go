@@ -25,8 +25,8 @@ func testMigration(t *testing.T, p *project) {
 	p.run(t, "hearsay", "kv", "import", p.file(t, "values.json", local("bulk", "get", keys)), "--keys-file", keys)
 
 	for _, title := range []string{"state", "values"} {
-		p.run(t, "hearsay", "kv", "export", title, "--namespace", title)
-		if got := readFile(t, p.dir, title, title+".json"); got != want {
+		p.run(t, "hearsay", "kv", "export", "export-"+title, "--namespace", title)
+		if got := readFile(t, p.dir, "export-"+title, title+".json"); got != want {
 			t.Errorf("after an import of wrangler's %s, the export is\n%s\nwant\n%s", title, got, want)
 		}
 	}
