@@ -72,7 +72,7 @@ func (p *progress) set(done int64, detail string) {
 		_ = p.bar.Set64(done) // a broken display must not fail the command
 		return
 	}
-	// A caller that counts seconds reports once a second, so the limit would drop some of its lines.
+	// A caller that counts seconds reports once a second, so the limit would drop some lines.
 	if p.unit == "seconds" || time.Since(p.printedAt) >= time.Second {
 		p.printLine(detail)
 	}
