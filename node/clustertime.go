@@ -105,7 +105,7 @@ func (n *Node) watchLead() {
 	c.leads.Current.From = min(c.leads.Current.From, wall) // a clock that was ahead may have dated it
 	switch end := clock.LeadEnd(c.now, wall); {
 	case time.Duration(c.leads.Current.End-end) > n.maxAhead():
-		c.leads.Former, c.leads.FormerThrough = c.leads.Current, c.now
+		c.leads.Former, c.leads.FormerThrough = c.leads.Current, max(c.now, n.engine.AckedThrough().Wall)
 		c.leads.Current.End = end
 	case c.now.Sub(clock.TimeOf(wall)) > n.cfg.MaxSkew/2:
 		c.leads.prolong(end, wall)

@@ -82,7 +82,7 @@ func (view *ReadView) MaxAge(t clock.Timestamp, now clock.Reading) (time.Duratio
 		return 0, false
 	}
 	wall := view.WallAt(now)
-	age := time.Duration(wall - view.Lead.Earliest(t.Wall))
+	age := time.Duration(wall - view.leads.earliest(t.Wall))
 	if resolved := view.Currency.resolved; resolved != (moment{}) && t.Compare(view.Resolved) >= 0 {
 		age = min(age, resolved.age(wall, now.Mono)) // see laterMoment
 	}

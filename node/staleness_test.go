@@ -72,6 +72,27 @@ func TestStalenessIsTheTrueAge(t *testing.T) {
 	}
 }
 
+// When b returns, its clock is near or past its last timestamp, although the lead may go on.
+func TestStalenessAfterADowntimeInALead(t *testing.T) {
+	for _, beyond := range []time.Duration{-time.Minute, -500 * time.Millisecond, 500 * time.Millisecond, time.Minute, time.Hour} {
+		t.Run(beyond.String(), func(t *testing.T) {
+			p := formedPair(t)
+			p.leadBy(3 * time.Minute)
+			p.runUntilSaved("b")
+			downtime := p.views["b"].LeadAt(p.now) + beyond
+			p.isolate("b")
+			p.now.Wall += int64(downtime)
+			p.now.Mono += downtime
+			p.start("b")
+			p.run(10 * time.Second)
+			p.wantStaleness("b", downtime+10*time.Second)
+			if got, _ := p.views["b"].MaxAge(p.views["b"].Resolved, p.now); got < downtime {
+				t.Errorf("MaxAge of the resolved timestamp = %v, want at least %v", got, downtime)
+			}
+		})
+	}
+}
+
 // runUntilSaved runs until a node has saved its resolved timestamp, which it does once a minute.
 func (p *pair) runUntilSaved(id store.NodeID) {
 	p.t.Helper()
