@@ -61,10 +61,11 @@ func (c *checker) checkExpiredInTrueTime(m sim.Machine, e *store.Entry) {
 		lead = max(lead, c.state[i].clock.lasting.most)
 		gained += c.state[i].clock.lasting.gained
 	}
-	believed := lead + gained + leadResolution
-	// m has resolved the stable timestamp, so its clock has been within the maximum skew of that.
-	resolved := c.state[m.Index()].latestWall + c.cfg.MaxSkew - c.cluster.Now()
-	if early > min(believed-c.cfg.GCMinAge, resolved) {
+	allowed := lead + gained + leadResolution - c.cfg.GCMinAge
+	if c.isMember(m) { // the stable timestamp passes the wall clock of no member
+		allowed = min(allowed, c.state[m.Index()].latestWall+c.cfg.MaxSkew-c.cluster.Now())
+	}
+	if early > allowed {
 		c.violated(sim.Expiration, m, "collects %s, which expires only in %v; no clock has stayed more than %v ahead for %v",
 			c.describe(e), early, lead, c.cfg.GCMinAge)
 	}
