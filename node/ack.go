@@ -51,6 +51,8 @@ func (e *UnconfirmedError) Error() string {
 	return fmt.Sprintf("node: the write reached level %v instead of %v, and may still take effect", e.Reached, e.Required)
 }
 
+func (e *UnconfirmedError) Unwrap() error { return ErrUnconfirmed }
+
 // ErrAbandoned is the result of a write whose client has stopped waiting for it; see Abandoned. The
 // write is stored and replicated.
 var ErrAbandoned = errors.New("node: the write was abandoned before it was confirmed")

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"errors"
-	"fmt"
 	"time"
 
 	"hearsay/clock"
@@ -48,10 +46,6 @@ const (
 	// died.
 	witnessWait = 750 * time.Millisecond
 )
-
-// ErrClockJumped rejects a write with a TTL, because the node does not know the time from which to
-// count. It accepts other writes.
-var ErrClockJumped = errors.New("its clock has jumped")
 
 // timeOfDay has the time of day, and what the node needs to judge its wall clock. Its times are in
 // nanoseconds since the Unix epoch.
@@ -234,5 +228,5 @@ func (n *Node) checkTTL(now clock.Reading, w Write) error {
 	if w.Expires-w.TTL <= (trusted+int64(smallStep))/int64(time.Second) {
 		return nil
 	}
-	return fmt.Errorf("%w: %w, so it rejects writes with a TTL until it is sure of the time", ErrNotReady, ErrClockJumped)
+	return ErrClockJumped.NotReady("its clock has jumped, so it rejects writes with a TTL until it is sure of the time")
 }

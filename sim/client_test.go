@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"slices"
 	"testing"
 )
@@ -24,21 +23,6 @@ func TestSessionsToReachMatchesThePlacement(t *testing.T) {
 		}
 		if seedsThatReach(possible-1) > 0 || seedsThatReach(possible) == 0 || seedsThatReach(certain-1) == 20 || seedsThatReach(certain) < 20 {
 			t.Errorf("with the weights %v, the last region is not first reached with %d to %d sessions", weights, possible, certain)
-		}
-	}
-}
-
-func TestRefusalHasTheCauseWithoutTimesOrAdvice(t *testing.T) {
-	for text, want := range map[string]string{
-		"node: its clock differs from its peers' clocks by at least 19.5s; correct the clock": "its clock differs from its peers' clocks",
-		"its timestamps are 1m2.5s ahead of its clock, and peers reject them":                 "its timestamps are ahead of its clock, and peers reject them",
-		"its clock was set back, so it rejects writes for 7s more, until then":                "its clock was set back, so it rejects writes, until then",
-		"they are ahead of their clocks, by 1h0m0s, so they serve stale reads":                "they are ahead of their clocks, so they serve stale reads",
-		"The node is behind (waited 1.96s). Please try again.":                                "The node is behind. Please try again.",
-		"key has 600 bytes": "key has … bytes",
-	} {
-		if got := Refusal(errors.New(text)); got != want {
-			t.Errorf("Refusal(%q) = %q, want %q", text, got, want)
 		}
 	}
 }

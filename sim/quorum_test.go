@@ -20,7 +20,7 @@ func has(machine uint32, wall clock.Time) sim.Response {
 }
 
 func refuses(machine uint32, why error) sim.Response {
-	return sim.Response{Op: consistency.Op{Node: machine, Outcome: consistency.Fail, Refusal: sim.Refusal(why)}}
+	return sim.Response{Op: consistency.Op{Node: machine, Outcome: consistency.Fail, Refusal: node.RefusalOf(why)}}
 }
 
 // Otherwise the checks would take the read for one that has missed the deletion.
@@ -123,7 +123,7 @@ func TestQuorumCall(t *testing.T) {
 				t.Errorf("the rounds are %q, want %q", got, tt.rounds)
 			}
 			got := call.Result(from)
-			if got.Outcome != tt.outcome || got.Version.Timestamp.Wall != tt.version || got.Refusal != sim.Refusal(tt.refusal) {
+			if got.Outcome != tt.outcome || got.Version.Timestamp.Wall != tt.version || got.Refusal != node.RefusalOf(tt.refusal) {
 				t.Errorf("the result is %+v, want %v with version %d and the reason %v", got, tt.outcome, tt.version, tt.refusal)
 			}
 			if tt.kind == get && (got.Region || got.Staleness != 0) {

@@ -102,7 +102,7 @@ func notMeasured(cfg bench.Config, r *bench.Result) error {
 	switch {
 	case has(client.ErrNoNamespace):
 		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", cfg.Namespace)
-	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrConnectionLost):
+	case has(node.ErrDown), has(node.ErrNoResponse), has(node.ErrConnectionLost):
 		return noResponse("no response from %s\n%s", strings.Join(cfg.Nodes, ", "), findNodeAdvice(cfg.Nodes[0], client.ClientPort))
 	}
 	return errors.New("nothing was measured, because no request succeeded")

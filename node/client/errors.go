@@ -1,6 +1,8 @@
 package client
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -8,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/security/secret"
 )
@@ -61,6 +64,9 @@ type Error struct {
 	// Message is the server's explanation. It is empty if the response is not part of the expected
 	// API.
 	Message string
+	// Cause is why a node has refused the request, if the response names a cause that this client
+	// knows.
+	Cause node.Refusal
 	// RetryAfter is how long the server asks the client to wait, or 0.
 	RetryAfter time.Duration
 }
@@ -99,6 +105,24 @@ func (e *Error) Is(target error) bool {
 		return e.Status == http.StatusTooManyRequests
 	}
 	return false
+}
+
+// RefusalOf returns the cause of an error from a request to a node. For a response that names none,
+// such as one to an invalid request, that is its message.
+func RefusalOf(err error) node.Refusal {
+	if e, ok := errors.AsType[*Error](err); ok && e.Message != "" {
+		return cmp.Or(e.Cause, node.Refusal(e.Message))
+	}
+	e, ok := errors.AsType[*NoResponseError](err)
+	switch {
+	case !ok:
+		return node.RefusalOf(err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return node.ErrNoResponse
+	case !e.Sent:
+		return node.ErrDown
+	}
+	return node.ErrConnectionLost
 }
 
 // A NoResponseError means that the connection failed, or that no complete response arrived in time.
@@ -141,6 +165,7 @@ func (r *request) failure(resp *http.Response, code int, message string) *Error 
 		Status:     resp.StatusCode,
 		Code:       code,
 		Message:    secret.Redact(message), // a proxy may quote the request's token
+		Cause:      node.RefusalWithCode(resp.Header.Get("Hearsay-Refusal")),
 		RetryAfter: time.Duration(retrySeconds) * time.Second,
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"hearsay/gossip/membership"
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/server/api"
 	"hearsay/node/server/backup"
 	"hearsay/store"
 )
@@ -62,7 +61,7 @@ func (s *Server) saveBackup(w io.Writer) error {
 	defer s.backupMu.Unlock()
 	err := s.awaitView(context.Background(), backupWait, errNoData, func(v *node.ReadView) (bool, error) {
 		if v == nil {
-			return true, api.ErrStopped
+			return true, node.ErrStopping
 		}
 		return v.CaughtUp(), nil
 	})
@@ -144,7 +143,7 @@ type restoreTarget struct {
 func (s *Server) Forget(in client.ForgetRequest) (client.ForgetResponse, error) {
 	view := s.readViews.acquire()
 	if view == nil {
-		return client.ForgetResponse{}, api.ErrStopped
+		return client.ForgetResponse{}, node.ErrStopping
 	}
 	defer view.release()
 	ids := make([]store.NodeID, len(in.Nodes))

@@ -7,7 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"go.uber.org/zap"
 
-	"hearsay/node/server/api"
+	"hearsay/node"
 	"hearsay/store"
 )
 
@@ -20,7 +20,7 @@ func (s *Server) storeCorrupt(err error) {
 	}
 	err = explainCorruption(err, s.cfg.Dir)
 	s.log.Error("node stopped", zap.Error(err))
-	s.life.stop(fmt.Errorf("%w: %w", api.ErrStopped, err))
+	s.life.stop(fmt.Errorf("%w: %w", node.ErrStopping, err))
 }
 
 // explainCorruption adds replaceAdvice to err if it reports corruption in the data directory dir,

@@ -20,7 +20,6 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/server/api"
 	"hearsay/store"
 )
 
@@ -163,7 +162,7 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	}()
 	select {
 	case err := <-served:
-		if !errors.Is(err, syscall.ENOSPC) || !errors.Is(err, api.ErrStopped) {
+		if !errors.Is(err, syscall.ENOSPC) || !errors.Is(err, node.ErrStopping) {
 			t.Errorf("Serve = %v, want ErrStopped because of ENOSPC", err)
 		}
 	case <-time.After(time.Minute):

@@ -18,7 +18,6 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/server/api"
 	"hearsay/node/testsupport/bubble"
 	"hearsay/store"
 )
@@ -307,8 +306,8 @@ func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 		synctest.Wait()
 		begun := time.Now()
 		_, err := l.write(t.Context(), []node.Write{put("b", 1)}, 2*time.Second)
-		if waited := time.Since(begun); !errors.Is(err, api.ErrOverloaded) || waited != 2*time.Second {
-			t.Errorf("a write beyond the bound = %v after %v, want %v after 2s", err, waited, api.ErrOverloaded)
+		if waited := time.Since(begun); !errors.Is(err, node.ErrOverloaded) || waited != 2*time.Second {
+			t.Errorf("a write beyond the bound = %v after %v, want %v after 2s", err, waited, node.ErrOverloaded)
 		}
 	})
 }
@@ -430,13 +429,13 @@ func TestLoopCommitFails(t *testing.T) {
 		close(leave)
 		<-l.done
 		for range 3 {
-			if err := <-results; !errors.Is(err, api.ErrStopped) || !errors.Is(err, broken) {
-				t.Errorf("a waiting write got %v, want %v because of %v", err, api.ErrStopped, broken)
+			if err := <-results; !errors.Is(err, node.ErrStopping) || !errors.Is(err, broken) {
+				t.Errorf("a waiting write got %v, want %v because of %v", err, node.ErrStopping, broken)
 			}
 		}
 		write()
-		if err := <-results; !errors.Is(err, api.ErrStopped) {
-			t.Errorf("a later write got %v, want %v", err, api.ErrStopped)
+		if err := <-results; !errors.Is(err, node.ErrStopping) {
+			t.Errorf("a later write got %v, want %v", err, node.ErrStopping)
 		}
 		if !errors.Is(l.err, broken) {
 			t.Errorf("err = %v, want %v", l.err, broken)
@@ -463,8 +462,8 @@ func TestLoopEndsWithWritesWaiting(t *testing.T) {
 		synctest.Wait()
 		l.halt(true)
 		for range 2 {
-			if err := <-results; !errors.Is(err, api.ErrStopped) {
-				t.Errorf("a waiting write got %v, want %v", err, api.ErrStopped)
+			if err := <-results; !errors.Is(err, node.ErrStopping) {
+				t.Errorf("a waiting write got %v, want %v", err, node.ErrStopping)
 			}
 		}
 		if l.err != nil {
@@ -617,8 +616,8 @@ func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
 		write(pair(node.MaxStepBytes))
 		begun := time.Now()
 		_, err := l.write(t.Context(), pair(maxSmallBatch+2), time.Second)
-		if waited := time.Since(begun); !errors.Is(err, api.ErrOverloaded) || waited != bulkWait {
-			t.Errorf("a bulk write beyond the bound = %v after %v, want %v after %v", err, waited, api.ErrOverloaded, bulkWait)
+		if waited := time.Since(begun); !errors.Is(err, node.ErrOverloaded) || waited != bulkWait {
+			t.Errorf("a bulk write beyond the bound = %v after %v, want %v after %v", err, waited, node.ErrOverloaded, bulkWait)
 		}
 
 		// Small writes do not wait behind the bulk writes that are waiting for space.

@@ -44,7 +44,7 @@ func (l *loop) probe(ctx context.Context) error {
 	c := newCall(1, func(t node.Ticket) node.Input { return node.ProbeRequest{Ticket: t} })
 	c.size = node.WriteOverhead
 	c.queueLimit = &l.inbox.clients
-	if err := l.inbox.put(ctx, c.item, writeWait, api.ErrOverloaded); err != nil {
+	if err := l.inbox.put(ctx, c.item, writeWait, node.ErrOverloaded); err != nil {
 		return err
 	}
 	select {

@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/server/api"
+	"hearsay/node"
 	"hearsay/store"
 )
 
@@ -30,7 +30,7 @@ func (s *Server) everyGCStep(failure string, task func(context.Context) error) {
 		case <-time.After(s.cfg.Node.Gossip.GCStep):
 		}
 		err := task(ctx)
-		if err != nil && ctx.Err() == nil && !errors.Is(err, api.ErrStopped) {
+		if err != nil && ctx.Err() == nil && !errors.Is(err, node.ErrStopping) {
 			s.log.Warn(failure, zap.Error(err))
 		}
 	}

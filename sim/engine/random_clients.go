@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"hearsay/node"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )
@@ -31,7 +32,7 @@ func (rc *randomClients) clientRequest(m *machine, ordinal uint64) {
 	op.askedAt = rc.now
 	if !m.running() {
 		rc.stats.AtDownNode++
-		rc.history.record(op, consistency.Op{Outcome: consistency.Fail, Refusal: sim.Refusal(errDown)})
+		rc.history.record(op, consistency.Op{Outcome: consistency.Fail, Refusal: node.ErrDown})
 		return
 	}
 	if op.kind != consistency.Get {
@@ -46,7 +47,7 @@ func (rc *randomClients) clientRequest(m *machine, ordinal uint64) {
 func (rc *randomClients) completeGet(m *machine, r *pendingRead) {
 	got, err := rc.reader.finishGet(m, r)
 	if err != nil {
-		rc.history.record(r.op, consistency.Op{Outcome: consistency.Fail, Refusal: sim.Refusal(err)})
+		rc.history.record(r.op, consistency.Op{Outcome: consistency.Fail, Refusal: node.RefusalOf(err)})
 		return
 	}
 	if rc.hooks.Record != nil { // making the record reads and hashes the whole value

@@ -62,7 +62,7 @@ func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
 	nodes := 1
 	at[writer.index] = receipt{live: true, received: true, pushed: true}
 	for _, m := range sm.fleet.present {
-		if m != writer && m.canAnswer() {
+		if m != writer && m.refusesReads() == nil {
 			at[m.index] = receipt{live: true}
 			nodes++
 		}

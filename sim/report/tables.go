@@ -204,7 +204,7 @@ func (r *Report) Tables() []*Table {
 			properties.add(run, p.Name, p.Violations, p.Checked)
 		}
 		for _, refusal := range run.Refusals {
-			refusals.add(run, refusal.Kind, refusal.Region, refusal.Reason, refusal.Count)
+			refusals.add(run, refusal.Kind, refusal.Region, refusal.Reason.Error(), refusal.Count)
 		}
 		if run.Traffic == nil {
 			continue

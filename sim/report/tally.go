@@ -174,7 +174,7 @@ func (t *tally) failedWritesNote() []string {
 	if len(affected) > 1 {
 		note += fmt.Sprintf(", the worst of %d such variants", len(affected))
 	}
-	return []string{note + ", which can make other results look better; the commonest reason was: " + worst.writes.Reason}
+	return []string{note + ", which can make other results look better; the commonest reason was: " + worst.writes.Reason.Error()}
 }
 
 // Summarize sets r.Summary from the runs that have been added, and returns it.

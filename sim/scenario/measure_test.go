@@ -34,7 +34,7 @@ workload: {sessions: 1, arrival: {rate: 100/s}, counter: true, write: all}`)
 		if op.Queued > 2*sim.Timeout {
 			t.Fatalf("a request waited for %v", op.Queued)
 		}
-		if op.Refusal == sim.ErrQueueTimeout.Error() {
+		if op.Refusal == sim.ErrQueueTimeout {
 			expired++
 		}
 	}

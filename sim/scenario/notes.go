@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
 	"hearsay/sim"
@@ -211,8 +212,8 @@ type FailedWrites struct {
 	Failed uint64 `json:"failed"`
 	Of     uint64 `json:"of"`
 	// Unseen counts those of Failed that the file's own results do not show.
-	Unseen uint64 `json:"unseen"`
-	Reason string `json:"reason,omitempty"` // the most frequent one
+	Unseen uint64       `json:"unseen"`
+	Reason node.Refusal `json:"reason,omitempty"` // the most frequent one
 }
 
 // FailedWrites returns the failed writes of r.

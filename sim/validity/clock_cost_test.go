@@ -347,7 +347,7 @@ func (c clockCase) judgeResponse(op consistency.Op, n string, at time.Duration) 
 		if restarts || (!isRead && (waited || c.mayRefuse(n, at))) {
 			return ""
 		}
-		return "fails: " + op.Refusal
+		return "fails: " + op.Refusal.Error()
 	}
 	confirmed := op.Region || (!isRead && !op.Local)
 	switch {

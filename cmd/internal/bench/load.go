@@ -263,30 +263,10 @@ func (g *generator) request(ctx context.Context, node, key string, put bool, val
 	case rejected:
 		return fmt.Errorf("%d %s", e.Status, http.StatusText(e.Status))
 	}
-	return Reason(err)
-}
-
-// These are the reasons for a request without a response. They contain no address, so that they can
-// be counted. Only ErrDown implies that a write had no effect.
-var (
-	ErrDown           = errors.New("the node is down")
-	ErrTimeout        = errors.New("the request timed out")
-	ErrConnectionLost = errors.New("the connection was lost")
-)
-
-// Reason returns ErrDown, ErrTimeout or ErrConnectionLost for a client.NoResponseError, and err
-// otherwise.
-func Reason(err error) error {
-	e, ok := errors.AsType[*client.NoResponseError](err)
-	switch {
-	case !ok:
-		return err
-	case errors.Is(err, context.DeadlineExceeded):
-		return ErrTimeout
-	case !e.Sent:
-		return ErrDown
+	if err == nil {
+		return nil
 	}
-	return ErrConnectionLost
+	return client.RefusalOf(err)
 }
 
 func (g *generator) record(put bool, took time.Duration, err error) {

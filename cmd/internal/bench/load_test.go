@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/testsupport/bubble"
 )
@@ -118,7 +119,7 @@ func TestPendingRequestsAreBounded(t *testing.T) {
 		c := thousandGets()
 		c.MaxPending = 30
 		got := run(t.Context(), c, fakeNode(hangs), nil).Gets.Reasons
-		if got[ErrTimeout.Error()] != 30 || got[errNotSent.Error()] != 970 {
+		if got[node.ErrNoResponse.Error()] != 30 || got[errNotSent.Error()] != 970 {
 			t.Errorf("the errors are %v, want 30 sent requests and 970 others", got)
 		}
 	})
@@ -148,10 +149,10 @@ func TestInterruptionDoesNotWaitForResponses(t *testing.T) {
 func TestReasonTellsALostConnectionFromANodeThatIsDown(t *testing.T) {
 	dies := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer dies.Close()
-	for node, want := range map[string]error{dies.URL: ErrConnectionLost, "http://127.0.0.1:0": ErrDown} {
-		_, err := client.New(node).Put(t.Context(), "n", "k", nil)
-		if !errors.Is(Reason(err), want) {
-			t.Errorf("a put at %s has error %v, want %v", node, err, want)
+	for url, want := range map[string]error{dies.URL: node.ErrConnectionLost, "http://127.0.0.1:0": node.ErrDown} {
+		_, err := client.New(url).Put(t.Context(), "n", "k", nil)
+		if !errors.Is(client.RefusalOf(err), want) {
+			t.Errorf("a put at %s has error %v, want %v", url, err, want)
 		}
 	}
 }

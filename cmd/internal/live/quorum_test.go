@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/cmd/internal/bench"
+	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/kv/bookmark"
@@ -57,7 +57,7 @@ func TestClientGathersAQuorumOverEmulatedLinks(t *testing.T) {
 		"the client's node is down":   {nodes: quorumNodes{"a": "down"}, latency: 440 * ms, node: 1},
 		"the nearest node is behind":  {nodes: quorumNodes{"b": "behind"}, latency: 400 * ms},
 		"one is down, and one behind": {nodes: quorumNodes{"b": "down", "c": "behind"}, outcome: consistency.Info, reason: sim.ErrQuorumBehind},
-		"two are down":                {nodes: quorumNodes{"b": "down", "c": "down"}, outcome: consistency.Info, reason: bench.ErrConnectionLost},
+		"two are down":                {nodes: quorumNodes{"b": "down", "c": "down"}, outcome: consistency.Info, reason: node.ErrConnectionLost},
 		"the responses are lost":      {nodes: quorumNodes{"b": "behind"}, faults: cutOff, outcome: consistency.Info, reason: sim.ErrNoQuorum},
 	} {
 		bubble.Test(t, func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestClientGathersAQuorumOverEmulatedLinks(t *testing.T) {
 			if c.outcome != consistency.OK {
 				c.latency = sim.Timeout
 			}
-			if op.Outcome != c.outcome || op.Returned != c.latency || op.Refusal != sim.Refusal(c.reason) {
+			if op.Outcome != c.outcome || op.Returned != c.latency || op.Refusal != node.RefusalOf(c.reason) {
 				t.Errorf("%s: the record is %+v, want %v after %v, with the reason %v", name, op, c.outcome, c.latency, c.reason)
 			}
 			if op.Node != c.node || op.Place() != 0 || next != req.Bookmark {

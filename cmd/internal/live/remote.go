@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/sim/consistency"
 )
@@ -34,7 +35,7 @@ func (r *run) call(ctx context.Context, p path, kind consistency.Kind, req reque
 func (r *run) callRemote(ctx context.Context, p path, kind consistency.Kind, req request) (consistency.Op, string) {
 	unanswered := r.client.begin(kind, req)
 	unanswered.Outcome = consistency.Fail // so that recordWrites does not mistake another write for one that never arrived
-	unanswered.Refusal = "no response"
+	unanswered.Refusal = node.ErrNoResponse
 	sent := unanswered.Invoked
 	deadline := sent + req.Timeout
 

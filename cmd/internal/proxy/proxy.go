@@ -12,6 +12,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ import (
 	"sync"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
@@ -204,7 +206,7 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 	call.Key = strings.Clone(call.Key)
 	call.Node = uint32(machine)
 	call.Outcome = unanswered(call.Kind)
-	call.Refusal = "no response"
+	call.Refusal = node.ErrNoResponse
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -241,7 +243,7 @@ func (e *exchange) end(outcome consistency.Outcome, err error) {
 	e.call.Outcome = outcome
 	e.call.Refusal = ""
 	if err != nil {
-		e.call.Refusal = fmt.Sprintf("%.*s", maxError, sim.Refusal(err))
+		e.call.Refusal = node.Refusal(fmt.Sprintf("%.*s", maxError, node.RefusalOf(err)))
 	}
 	if outcome == consistency.Fail {
 		e.call.Version = store.Version{} // the application has not seen it
@@ -290,15 +292,15 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 		if refusal.Status != http.StatusTooManyRequests {
 			e.call.invalid = &kv.Error{Status: refusal.Status, Code: refusal.Code, Reason: fmt.Sprintf("%.*s", maxError, refusal.Reason)}
 		}
-		e.end(consistency.Fail, errors.New(refusal.Reason))
+		e.end(consistency.Fail, causeOf(resp, refusal))
 	case refusal != nil:
-		e.end(unanswered(e.call.Kind), errors.New(refusal.Reason))
+		e.end(unanswered(e.call.Kind), causeOf(resp, refusal))
 	case r.Context().Err() != nil:
 		e.end(unanswered(e.call.Kind), errGaveUp)
 	case errors.Is(err, errLostResponse):
 		e.end(consistency.Info, err)
 	case err != nil:
-		e.end(unanswered(e.call.Kind), errBroken)
+		e.end(unanswered(e.call.Kind), node.ErrConnectionLost)
 	default:
 		e.end(consistency.OK, nil)
 	}
@@ -315,13 +317,12 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, err
 }
 
-// The recorded reasons for network errors. The errors of package net have addresses in them, so
-// equal causes would not have equal texts.
-var (
-	errDown   = errors.New("the node accepts no connections")
-	errBroken = errors.New("the connection to the node broke")
-	errGaveUp = errors.New("the application gave up waiting")
-)
+const errGaveUp node.Refusal = "the application gave up waiting"
+
+// causeOf returns the cause that resp names, or else the message of its error.
+func causeOf(resp *http.Response, refusal *kv.Error) node.Refusal {
+	return cmp.Or(node.RefusalWithCode(resp.Header.Get(api.HeaderRefusal)), node.Refusal(refusal.Reason))
+}
 
 // errNotSent returns the reason to record for a request that err kept from reaching its node.
 func errNotSent(err error) error {
@@ -329,7 +330,7 @@ func errNotSent(err error) error {
 	case errors.Is(err, context.Canceled):
 		return errGaveUp
 	case errors.As(err, new(*net.OpError)):
-		return errDown
+		return node.ErrDown
 	}
 	return err
 }

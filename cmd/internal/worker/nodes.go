@@ -140,7 +140,7 @@ func entryAt(b api.Backend, namespace, key string) (*store.Entry, error) {
 	v := b.View()
 	defer v.Close()
 	id, err := v.Resolve(namespace)
-	if _, unknown := errors.AsType[*kv.Error](err); unknown || errors.Is(err, api.ErrStopped) {
+	if _, unknown := errors.AsType[*kv.Error](err); unknown || errors.Is(err, node.ErrStopping) {
 		return nil, nil
 	}
 	if err != nil {

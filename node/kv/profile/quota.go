@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/node"
 )
 
 // A QuotaError is returned for an operation that would exceed a Quota.
@@ -17,6 +18,8 @@ type QuotaError struct {
 }
 
 func (e QuotaError) Error() string { return QuotaMessage(e.Kind) }
+
+func (e QuotaError) Unwrap() error { return node.ErrQuota }
 
 // QuotaMessage returns the message that a Worker gets from Workers KV when the daily quota of kind
 // is used up. The kind is Reads, Writes, Deletes or Lists.

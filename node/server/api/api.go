@@ -4,21 +4,11 @@ package api
 
 import (
 	"context"
-	"errors"
 
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/kv/bookmark"
 	"hearsay/store"
-)
-
-var (
-	// ErrOverloaded means that a request was rejected because no queue space became available in
-	// time. Nothing was changed.
-	ErrOverloaded = errors.New("api: the node is overloaded")
-	// ErrStopped means that the node is stopping or has stopped. A write that fails with it may
-	// still have been accepted.
-	ErrStopped = errors.New("api: the node is stopping")
 )
 
 // A Backend is the node behind a front end. It must be safe for concurrent use.

@@ -71,8 +71,8 @@ func TestPrepareError(t *testing.T) {
 		reported bool
 	}{
 		{fmt.Errorf("put: %w", &kv.Error{Status: 414}), 414, false},
-		{fmt.Errorf("no room: %w", api.ErrOverloaded), 503, false},
-		{api.ErrStopped, 503, false},
+		{fmt.Errorf("no room: %w", node.ErrOverloaded), 503, false},
+		{node.ErrStopping, 503, false},
 		{node.ErrNotReady, 503, false},
 		{node.ErrClockJumped, 503, false},
 		{context.Canceled, 503, false},

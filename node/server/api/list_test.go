@@ -81,7 +81,7 @@ func (stoppedBackend) Alive() error { return errors.New("crashed") }
 func TestListEndsWhenItsNodeStops(t *testing.T) {
 	f := drainedQueue(t, profile.Config{})
 	f.Backend = stoppedBackend{f.Backend}
-	if page, err := listQueue(t.Context(), f, ""); !errors.Is(err, api.ErrStopped) {
-		t.Errorf("List = %v, %v; want %v", page, err, api.ErrStopped)
+	if page, err := listQueue(t.Context(), f, ""); !errors.Is(err, node.ErrStopping) {
+		t.Errorf("List = %v, %v; want %v", page, err, node.ErrStopping)
 	}
 }

@@ -53,7 +53,7 @@ func (p *Profiles) Advance(view *node.ReadView) error {
 }
 
 // Age makes every cached read older by d and shows all hidden writes, without changing the clock.
-// It returns ErrStopped after Close.
+// It returns node.ErrStopping after Close.
 func (p *Profiles) Age(d time.Duration) error {
 	return p.access(func(t *profile.Table) error {
 		t.Age(d)
@@ -74,7 +74,7 @@ func (p *Profiles) Peek(now clock.Reading, key store.Key) (e *store.Entry, pinne
 func (p *Profiles) Evictions() uint64 { return p.evictions.Load() }
 
 // Close stops using the table, so that its view can be closed. Later operations on the table return
-// ErrStopped.
+// node.ErrStopping.
 func (p *Profiles) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -98,7 +98,7 @@ func (p *Profiles) access(f func(*profile.Table) error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.table == nil {
-		return ErrStopped
+		return node.ErrStopping
 	}
 	t := p.table
 	err := f(t)

@@ -236,8 +236,8 @@ func TestAwaitViewEndsWithItsRequestAndItsNode(t *testing.T) {
 		go wait(t.Context())
 		synctest.Wait()
 		b.Stop()
-		if err := <-ended; !errors.Is(err, api.ErrStopped) || time.Since(start) != 0 {
-			t.Errorf("AwaitView at a node that stopped = %v after %v, want %v at once", err, time.Since(start), api.ErrStopped)
+		if err := <-ended; !errors.Is(err, node.ErrStopping) || time.Since(start) != 0 {
+			t.Errorf("AwaitView at a node that stopped = %v after %v, want %v at once", err, time.Since(start), node.ErrStopping)
 		}
 	})
 }
@@ -266,5 +266,39 @@ func TestAwaitViewRejectsBadHeaders(t *testing.T) {
 	}
 	if awaitView(t.Context(), b, "Hearsay-Max-Staleness", "9", "Hearsay-Max-Staleness", "1").err == nil {
 		t.Error("a request with two limits is accepted, want a refusal")
+	}
+}
+
+// TestEachStateNamesItsCause compares what a client gets over HTTP with ReadView.Check, from which
+// a simulated client gets its cause.
+func TestEachStateNamesItsCause(t *testing.T) {
+	for state := node.Joining; state <= node.Recovering; state++ {
+		var want node.Refusal
+		enter := func(view *node.ReadView) {
+			view.State = state
+			switch state {
+			case node.Joining:
+				view.Resolved, want = clock.Timestamp{}, node.ErrNoData
+			case node.CatchingUp:
+				view.NeedsSnapshot, want = true, node.ErrNoData
+			case node.Recovering:
+				view.NotReady, want = node.ErrRecovering.NotReady("it lacks writes"), node.ErrRecovering
+			}
+		}
+		b := changedView{Backend: newStale(t, time.Second), change: enter}
+		v := b.View()
+		_, simulated := v.ReadView.Check(&node.Needs{}, v.Now)
+		v.Close()
+
+		w, r := httptest.NewRecorder(), newRequest(t.Context(), "GET", "Hearsay-Wait", "0")
+		if v, err := api.AwaitView(w, r, b); err != nil {
+			api.PrepareError(w, r, nil, err)
+		} else {
+			v.Close()
+		}
+		got := node.RefusalWithCode(w.Header().Get(api.HeaderRefusal))
+		if got != want || node.RefusalOf(simulated) != want {
+			t.Errorf("a read at a node that is %v fails with %q over HTTP and %q by the view, want %q", state, got, simulated, want)
+		}
 	}
 }

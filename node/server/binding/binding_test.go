@@ -406,7 +406,7 @@ func TestUnconfirmedWriteFails(t *testing.T) {
 func TestOverload(t *testing.T) {
 	c := dev(t)
 	c.want("200 OK", "", "PUT", "/k", "v")
-	c.backend.FailAfter(0, fmt.Errorf("inbox: %w", api.ErrOverloaded))
+	c.backend.FailAfter(0, fmt.Errorf("inbox: %w", node.ErrOverloaded))
 	got := c.do("PUT", "/k", "w")
 	if got.status != "503 The node is overloaded. Please try again." || got.header.Get("Retry-After") == "" {
 		t.Errorf("put on an overloaded node: %s with Retry-After %q", got.status, got.header.Get("Retry-After"))

@@ -300,7 +300,7 @@ func TestBulkListsFailedKeys(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
 	list := keyList(1002) // the first slice, which succeeds, and two more
-	c.backend.FailAfter(1, api.ErrOverloaded)
+	c.backend.FailAfter(1, node.ErrOverloaded)
 	c.do("DELETE", ns+"/bulk", list).wantFailure(t, 503, `"result":{"successful_key_count":1000,"unsuccessful_keys":["k1000","k1001"]}`)
 	c.refused(503, 10001, "bulk delete: 'The node is overloaded. Please try again.'", "DELETE", ns+"/bulk", list)
 }
@@ -310,7 +310,7 @@ type failingBackend struct{ *apitest.Backend }
 
 func (b failingBackend) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
 	replies, err := b.Backend.Write(ctx, ws[:1])
-	return replies, errors.Join(err, api.ErrOverloaded)
+	return replies, errors.Join(err, node.ErrOverloaded)
 }
 
 func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {

@@ -64,7 +64,7 @@ func (l *line) describe(h *consistency.History, op *consistency.Op) {
 	}
 	l.flag("staleness_of_region", op.StalenessOfRegion)
 	if op.Refusal != "" {
-		l.text("error", op.Refusal)
+		l.text("error", op.Refusal.Error())
 	}
 	l.flag("integer", op.Integer)
 	l.flag("blind", op.Blind)

@@ -14,7 +14,6 @@ import (
 	"hearsay/node"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
-	"hearsay/node/server/api"
 	"hearsay/node/testsupport/testenv"
 	"hearsay/store"
 )
@@ -131,7 +130,7 @@ func TestCut(t *testing.T) {
 					w.Value = fmt.Appendf(nil, "%d-%d %0*d", i, n, r.IntN(maxPadding), 0)
 				}
 				replies, err := srv.Write(t.Context(), []node.Write{w})
-				if errors.Is(err, api.ErrOverloaded) || errors.Is(err, node.ErrNotReady) {
+				if errors.Is(err, node.ErrOverloaded) || errors.Is(err, node.ErrNotReady) {
 					continue // nothing changed
 				}
 				if err != nil {
