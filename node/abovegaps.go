@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"hearsay/store"
 )
@@ -54,9 +53,7 @@ func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
 		return covered || !held
 	})
 
-	sort.SliceStable(found, func(i, j int) bool {
-		return cmp.Or(found[i].Origin.Compare(found[j].Origin), cmp.Compare(found[i].Seq, found[j].Seq)) < 0
-	})
+	slices.SortStableFunc(found, func(a, b store.LogRow) int { return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.Seq, b.Seq)) })
 	same := func(a, b store.LogRow) bool { return a.Origin == b.Origin && a.Seq == b.Seq }
 	return slices.CompactFunc(found, same)
 }

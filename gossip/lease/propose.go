@@ -3,7 +3,6 @@ package lease
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/store"
@@ -94,7 +93,7 @@ func (g *Group) bestHolders() []store.NodeID {
 
 	// The candidates are in the order of their IDs, which therefore breaks ties.
 	if anyComplaint {
-		sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
+		slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.complaints, b.complaints) })
 	}
 	chosen := all[:0]
 	for _, c := range all {

@@ -27,24 +27,24 @@ type riskyWrite struct {
 
 func (x *Index) owedWrites() *owedWrites {
 	owed := &owedWrites{x: x, atRisk: map[uint32][]riskyWrite{}}
-	riskFrom := map[int]int64{} // by slot
+	riskFrom := map[uint32]int64{} // by slot
 	for slot, writer := range x.writer {
 		if writer != none && x.acked[slot] < never && x.h.ops[writer].Local {
 			if from := x.o.firstRisk(x.h.ops[writer].Node, x.h.ops[writer].Invoked); from < never {
-				riskFrom[slot] = from
+				riskFrom[uint32(slot)] = from
 			}
 		}
 	}
 	for i, held := range x.h.applied {
-		if from, risky := riskFrom[int(x.applied[i])]; risky {
-			riskFrom[int(x.applied[i])] = max(from, x.o.firstRisk(held.Node, held.At))
+		if from, risky := riskFrom[x.applied[i]]; risky {
+			riskFrom[x.applied[i]] = max(from, x.o.firstRisk(held.Node, held.At))
 		}
 	}
 	risky := map[*operation]bool{}
 	for _, slot := range slices.Sorted(maps.Keys(riskFrom)) {
-		if w := x.write(uint32(slot)); riskFrom[slot] < never {
+		if w := x.write(slot); riskFrom[slot] < never {
 			risky[w] = true
-			owed.atRisk[w.Key] = append(owed.atRisk[w.Key], riskyWrite{slot: uint32(slot), from: riskFrom[slot]})
+			owed.atRisk[w.Key] = append(owed.atRisk[w.Key], riskyWrite{slot: slot, from: riskFrom[slot]})
 		}
 	}
 	owed.replicated = x.successors(func(w *operation) bool { return !w.Local })

@@ -1,8 +1,8 @@
 package consistency
 
 import (
+	"cmp"
 	"slices"
-	"sort"
 	"time"
 )
 
@@ -55,7 +55,7 @@ func (x *Index) staleReads(key uint32) (reads []uint32) {
 			reads = append(reads, op)
 		}
 	}
-	sort.Slice(reads, func(i, j int) bool { return x.slot[reads[i]] < x.slot[reads[j]] })
+	slices.SortFunc(reads, func(a, b uint32) int { return cmp.Compare(x.slot[a], x.slot[b]) })
 	return reads
 }
 

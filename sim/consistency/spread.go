@@ -1,8 +1,8 @@
 package consistency
 
 import (
+	"cmp"
 	"slices"
-	"sort"
 	"time"
 )
 
@@ -32,7 +32,7 @@ type Receipt struct {
 func (x *Index) Spreads(moments []time.Duration) (all []Spread) {
 	sent := func(w *spreadWrite) time.Duration { return time.Duration(x.h.ops[w.op].Invoked) }
 	writes := slices.DeleteFunc(slices.Clone(x.spreadWrites()), func(w *spreadWrite) bool { return sent(w) < moments[0] })
-	sort.SliceStable(writes, func(i, j int) bool { return sent(writes[i]) < sent(writes[j]) })
+	slices.SortStableFunc(writes, func(a, b *spreadWrite) int { return cmp.Compare(sent(a), sent(b)) })
 	takesAll := len(writes) <= len(moments)
 	for _, w := range writes {
 		isFirst := false

@@ -1,9 +1,9 @@
 package invariant
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/gossip"
@@ -152,7 +152,7 @@ func withoutSkipped(writes []*write) []*write {
 		origin store.Origin
 	}
 	count := map[stream]int{}
-	sort.SliceStable(writes, func(i, j int) bool { return writes[i].entry.ValueSize() > writes[j].entry.ValueSize() })
+	slices.SortStableFunc(writes, func(a, b *write) int { return cmp.Compare(b.entry.ValueSize(), a.entry.ValueSize()) })
 	return slices.DeleteFunc(writes, func(w *write) bool {
 		if w.entry.Manifest == nil {
 			return false

@@ -1,8 +1,8 @@
 package play
 
 import (
+	"cmp"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -159,7 +159,7 @@ func (r *recorder) listFaults() {
 		}
 		r.out.Faults = append(r.out.Faults, r.describeFault(f)...)
 	}
-	sort.SliceStable(r.out.Faults, func(i, j int) bool { return r.out.Faults[i].At < r.out.Faults[j].At })
+	slices.SortStableFunc(r.out.Faults, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
 }
 
 // describeFault converts a simulator fault to the form that the web UI shows, with one Fault for

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 )
 
 // A Topic is the mechanism that a lesson explains. The recording of such a lesson narrates the
@@ -90,8 +89,8 @@ func (r *recorder) analyze() {
 	case Set:
 		r.analyzeSet()
 	}
-	sort.SliceStable(r.out.Notes, func(i, j int) bool { return r.out.Notes[i].At < r.out.Notes[j].At })
-	sort.SliceStable(r.out.Stamps, func(i, j int) bool { return r.out.Stamps[i].At < r.out.Stamps[j].At })
+	slices.SortStableFunc(r.out.Notes, func(a, b Note) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(r.out.Stamps, func(a, b Stamp) int { return cmp.Compare(a.At, b.At) })
 }
 
 func (r *recorder) note(at Millis, format string, args ...any) {

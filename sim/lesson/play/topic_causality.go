@@ -1,8 +1,8 @@
 package play
 
 import (
+	"cmp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 )
@@ -53,7 +53,7 @@ func (r *recorder) versionGraph(writers []string, writerOf func(Operation) int, 
 		}
 	}
 	// A request that waits is stored after others that began later.
-	sort.SliceStable(g.Versions, func(i, j int) bool { return g.Versions[i].At < g.Versions[j].At })
+	slices.SortStableFunc(g.Versions, func(a, b Version) int { return cmp.Compare(a.At, b.At) })
 
 	for i := range g.Versions {
 		v := &g.Versions[i]

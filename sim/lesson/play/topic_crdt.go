@@ -1,9 +1,9 @@
 package play
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -147,13 +147,13 @@ func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool)
 		return read, nil, false
 	}
 
-	sort.SliceStable(c.Updates, func(i, j int) bool {
-		return r.resultOf(c.Updates[i].Write).entry.Version.Compare(r.resultOf(c.Updates[j].Write).entry.Version) < 0
+	slices.SortStableFunc(c.Updates, func(a, b Update) int {
+		return r.resultOf(a.Write).entry.Version.Compare(r.resultOf(b.Write).entry.Version)
 	})
 	for i := range c.Updates {
 		c.Updates[i].Rank = i
 	}
-	sort.SliceStable(c.Updates, func(i, j int) bool { return c.Updates[i].At < c.Updates[j].At })
+	slices.SortStableFunc(c.Updates, func(a, b Update) int { return cmp.Compare(a.At, b.At) })
 
 	for _, key := range c.Keys {
 		write := r.out.entryAt(read.Node, key, read.Returned).Write

@@ -1,9 +1,9 @@
 package play
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 
 	"hearsay/gossip"
 )
@@ -61,7 +61,7 @@ func (r *recorder) analyzeRepair() {
 	r.notePull(repair, noticed, repaired)
 	r.note(repaired, "%s has caught up with #%d. The gap is closed, and its version vector is %s.",
 		here, seq, r.out.vectorText(node, repaired))
-	sort.SliceStable(repair.Steps, func(i, j int) bool { return repair.Steps[i].Message.Sent < repair.Steps[j].Message.Sent })
+	slices.SortStableFunc(repair.Steps, func(a, b RepairStep) int { return cmp.Compare(a.Message.Sent, b.Message.Sent) })
 	r.out.Repair = repair
 	r.stampVersionVectors(repair, noticed, repaired)
 
