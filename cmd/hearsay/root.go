@@ -47,9 +47,8 @@ A crash prints a stack trace, and also exits with 2 unless GOTRACEBACK=crash is 
 		newNode(), newCluster(), newCerts(), newToken(), newBench(), newVersion(),
 	)
 	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: programName()}
-	root.Version = buildVersion().String()
-	root.SetVersionTemplate("{{.Version}}\n")
-	root.SetUsageTemplate(usageTemplate())
+	addVersionFlag(root)
+	root.SetUsageFunc(printUsage)
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return setFromEnv(cmd.Flags(), os.Getenv) }

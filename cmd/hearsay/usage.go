@@ -1,30 +1,28 @@
 package main
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-func init() { cobra.AddTemplateFunc("flagUsages", flagUsages) }
-
-// usageTemplate returns cobra's template for the usage of a command, with flagUsages in place of
-// pflag's list of flags.
-func usageTemplate() string {
-	return strings.ReplaceAll(new(cobra.Command).UsageTemplate(), ".FlagUsages", " | flagUsages")
-}
-
-// flagUsages is like flags.FlagUsages, but omits the "[=true|false]" after every switch.
-func flagUsages(flags *pflag.FlagSet) string {
-	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
-	shown.SortFlags = flags.SortFlags
-	flags.VisitAll(func(f *pflag.Flag) {
-		plain := *f
+// printUsage is cobra's own usage, without the "[=true|false]" that pflag adds to every switch.
+//
+// No command sets a template of cobra, because text/template makes the linker keep every exported
+// method of the program.
+func printUsage(cmd *cobra.Command) error {
+	switches := map[*pflag.Flag]pflag.Value{}
+	hide := func(f *pflag.Flag) {
 		if f.Value.Type() == "bool" {
-			plain.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag, by which pflag finds a switch
+			switches[f] = f.Value
+			f.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag, by which pflag finds a switch
 		}
-		shown.AddFlag(&plain)
-	})
-	return shown.FlagUsages()
+	}
+	cmd.LocalFlags().VisitAll(hide)
+	cmd.InheritedFlags().VisitAll(hide)
+	defer func() {
+		for f, value := range switches {
+			f.Value = value
+		}
+	}()
+	return new(cobra.Command).UsageFunc()(cmd)
 }

@@ -25,6 +25,19 @@ func newVersion() *cobra.Command {
 	}
 }
 
+// addVersionFlag gives root a flag that prints what the command does. That of cobra has other words.
+func addVersionFlag(root *cobra.Command) {
+	asked := root.Flags().BoolP("version", "v", false, "print the version")
+	run := root.RunE
+	root.RunE = func(cmd *cobra.Command, args []string) error {
+		if !*asked {
+			return run(cmd, args)
+		}
+		_, err := fmt.Fprintln(cmd.OutOrStdout(), buildVersion())
+		return err
+	}
+}
+
 func (v versionInfo) String() string {
 	return fmt.Sprintf("hearsay %s (commit %s, %s, %s)", v.Version, v.Commit, v.Go, v.Platform)
 }

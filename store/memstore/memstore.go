@@ -18,7 +18,7 @@ import (
 // share them.
 type Store struct {
 	snapshot // the current entries
-	gcIndex  *gcIndex
+	gcIndex  gcIndex
 	logs     map[store.Origin]*log
 	vector   store.VersionVector
 	trimmed  store.VersionVector

@@ -100,11 +100,11 @@ type module struct {
 	dirs map[string]bool
 }
 
-// listModules returns the modules of all targets, sorted by name.
+// listModules returns the modules of all targets, sorted by name. The tag is that of `make build`.
 func listModules() ([]*module, error) {
 	byName := make(map[string]*module)
 	for _, t := range targets {
-		list := exec.Command("go", "list", "-deps", "-json=Dir,Module", t.program)
+		list := exec.Command("go", "list", "-deps", "-tags=minimal", "-json=Dir,Module", t.program)
 		list.Env = append(os.Environ(), "GOOS="+t.goos, "GOARCH="+t.goarch)
 		list.Stderr = os.Stderr
 		out, err := list.Output()

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
-import { gzipSync } from "node:zlib";
 import {
   button,
   digest,
@@ -49,12 +48,10 @@ async function stepUntil(page, step, locator) {
 test("the site is small, also on a server that does not compress", async (t) => {
   const page = await visit(t, "#sandbox");
   await sees(page, "Your turn");
-  function checkSize(limit, sizeOf) {
-    const bytes = [...page.served].reduce((sum, [name, body]) => sum + sizeOf(body, name), 0);
-    assert(bytes <= limit, `the first result needs ${bytes} bytes, want at most ${limit}`);
-  }
-  checkSize(3.36e6, (body) => body.length);
-  checkSize(2.67e6, (body, name) => (name.endsWith(".gz") ? body : gzipSync(body)).length);
+  const bytes = [...page.served.values()].reduce((sum, body) => sum + body.length, 0);
+  const engine = [...page.served].find(([name]) => name.endsWith("engine.wasm.gz"))?.[1];
+  // sim/lesson limits the size of the engine. Unpacked, it would be five times as large.
+  assert(engine && bytes < 2 * engine.length, `the first result needs ${bytes} bytes, of which ${engine?.length} are the engine`);
 });
 
 test("the engine starts if the browser has already unpacked it", async (t) => {
