@@ -1,4 +1,4 @@
-# golangci-lint v2, pinned in the Makefile. The tests at the root check imports, purity and documents.
+# golangci-lint v2, pinned in the Makefile. The tests in cmd/internal/lint check imports, purity and documents.
 version: "2"
 
 linters:
@@ -47,7 +47,7 @@ linters:
       analyze-types: true
       forbid:
         - pattern: ^time\.Sleep$
-          msg: wait for what is to happen (a channel, a deadline), or run in a testing/synctest bubble
+          msg: wait for what is to happen (a channel, a deadline), or use synctest.Sleep in a bubble
         - pattern: ^synctest\.Test$
           msg: use bubble.Test, which lets HTTP servers finish
         - pattern: ^os\.Chdir$
@@ -96,9 +96,6 @@ linters:
       # The name of an event explains itself, and GossipMessage only marks the messages.
       - linters: [revive]
         text: exported method .*\.(EventName|GossipMessage) should have comment
-      # Time passes in a testing/synctest bubble by sleeping.
-      - linters: [forbidigo]
-        source: time\.Sleep\(.*\) // virtual time
 
 formatters:
   enable: [gofmt]

@@ -42,7 +42,7 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	if !c.Null(e.Metadata == nil || (len(e.Metadata) == 0 && !c.Lenient())) {
 		c.Bytes("metadata", &e.Metadata, 1, MaxMetadata)
 	}
-	msgpack.Number(&c.Cursor, "expires", &e.Expires, 0, math.MaxInt64)
+	c.Number("expires", &e.Expires, 0, math.MaxInt64)
 	if !c.Null(e.Request == "") {
 		c.Text("request", &e.Request, 0, MaxRequest)
 	}
@@ -53,7 +53,7 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 		c.Bookmark("bookmark", &e.Bookmark)
 	}
 	if c.More(e.Restored != nil) && !c.Null(e.Restored == nil) {
-		c.restoration("restored", msgpack.Allocated(&c.Cursor, &e.Restored))
+		c.restoration("restored", c.Allocated(&e.Restored))
 	}
 }
 
@@ -67,7 +67,7 @@ func (c *Codec) restoration(name string, r *Restoration) {
 func (c *Codec) identity(name string, o *Origin, seq *uint64, minSeq uint64, t *clock.Timestamp) {
 	defer c.End(c.Begin(name))
 	c.originOrIndex("origin", o)
-	msgpack.Number(&c.Cursor, "seq", seq, minSeq, math.MaxUint64)
+	c.Number("seq", seq, minSeq, math.MaxUint64)
 	c.Timestamp("timestamp", t)
 }
 
@@ -101,7 +101,7 @@ func (c *Codec) content(e *Entry) {
 			e.Tombstone = true
 		}
 	case e.Manifest != nil || c.AtArray():
-		c.Manifest("manifest", msgpack.Allocated(&c.Cursor, &e.Manifest))
+		c.Manifest("manifest", c.Allocated(&e.Manifest))
 	default:
 		c.Bytes("value", &e.Value, 0, MaxInline)
 	}
@@ -116,7 +116,7 @@ func (c *Codec) causalContext(name string, k *CausalContext) {
 	defer c.End(c.Begin(name))
 	c.Timestamp("through", &k.Through)
 	c.Timestamp("maybe through", &k.MaybeThrough)
-	msgpack.Set(&c.Cursor, "version", &k.Versions, 0, MaxContextVersions, c.version,
+	c.Set("version", &k.Versions, 0, MaxContextVersions, c.version,
 		func(v, w Version) int { return v.Origin.Compare(w.Origin) })
 }
 
@@ -131,7 +131,7 @@ func (c *Codec) Bookmark(name string, b *Bookmark) {
 	defer c.End(c.Begin(name))
 	c.Timestamp("through", &b.Through)
 	c.Timestamp("stable", &b.Stable)
-	msgpack.Set(&c.Cursor, "dot", &b.Dots, 0, MaxDots, c.seenWrite,
+	c.Set("dot", &b.Dots, 0, MaxDots, c.seenWrite,
 		func(s, t SeenWrite) int { return s.Origin.Compare(t.Origin) })
 }
 
@@ -143,8 +143,8 @@ func (c *Codec) seenWrite(name string, s *SeenWrite) {
 func (c *Codec) Manifest(name string, m *Manifest) {
 	defer c.End(c.Begin(name))
 	c.Upload("upload", &m.Upload)
-	msgpack.Number(&c.Cursor, "size", &m.Size, 1, MaxValue)
-	msgpack.Number(&c.Cursor, "chunk bytes", &m.ChunkBytes, 1, MaxChunk)
+	c.Number("size", &m.Size, 1, MaxValue)
+	c.Number("chunk bytes", &m.ChunkBytes, 1, MaxChunk)
 
 	const hashBytes = len(Hash{})
 	n := c.BytesHead("hashes", len(m.Hashes)*hashBytes, 0, MaxChunks*hashBytes)
@@ -172,8 +172,8 @@ func (c *Codec) Upload(name string, u *Upload) {
 
 // Timestamp encodes or decodes t as two fields of the open array.
 func (c *Codec) Timestamp(name string, t *clock.Timestamp) {
-	msgpack.Number(&c.Cursor, name, &t.Wall, 0, math.MaxInt64)
-	msgpack.Number(&c.Cursor, name, &t.Logical, 0, math.MaxUint32)
+	c.Number(name, &t.Wall, 0, math.MaxInt64)
+	c.Number(name, &t.Logical, 0, math.MaxUint32)
 	if t.Wall < 0 { // checked even when decoding leniently
 		c.Fail(name, "wall time %d is negative", t.Wall)
 	}
@@ -187,7 +187,7 @@ func (c *Codec) Origin(name string, o *Origin) {
 	defer c.End(c.Begin(name))
 	c.Node("node", &o.Node)
 	c.Timestamp("start", &o.Incarnation.Start)
-	msgpack.Number(&c.Cursor, "nonce", &o.Incarnation.Nonce, 0, math.MaxUint32)
+	c.Number("nonce", &o.Incarnation.Nonce, 0, math.MaxUint32)
 }
 
 // OriginTable encodes or decodes a table of lo to hi origins. When encoding, the table consists of
@@ -206,7 +206,7 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 			c.originIndex(&e.Restored.Original.Origin)
 		}
 	}
-	msgpack.List(&c.Cursor, name, &c.Origins, lo, hi, c.Origin)
+	c.List(name, &c.Origins, lo, hi, c.Origin)
 	c.hasTable = true
 }
 
@@ -258,7 +258,7 @@ func (c *Codec) originOrIndex(name string, o *Origin) {
 	if !c.Reading() {
 		i = c.originIndex(o)
 	}
-	msgpack.Number(&c.Cursor, name, &i, 0, math.MaxInt32)
+	c.Number(name, &i, 0, math.MaxInt32)
 	if i >= len(c.Origins) {
 		c.Fail(name, "index %d is outside the table of %d origins", i, len(c.Origins))
 	} else if c.Reading() {

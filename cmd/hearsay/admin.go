@@ -85,7 +85,7 @@ func askAll[T any](
 	ports *address,
 	query func(*client.Admin, context.Context) (T, error),
 ) (results []T, silent int, err error) {
-	results, skipped, err := operate.AskAll(cmd.Context(), ports.admins(), query)
+	results, skipped, err := ports.admins().AskAll(cmd.Context(), query)
 	printSkipped(cmd, skipped)
 	return results, len(skipped), err
 }

@@ -7,7 +7,6 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/store"
-	"hearsay/store/msgpack"
 )
 
 // A table holds the state for encoding or decoding the entries of one message. An entry omits the
@@ -49,35 +48,35 @@ func (c *codec) logBatch(what string, b *gossip.LogBatch) {
 		b.Origin = c.Origins[0]
 	}
 	c.Uint("from", &b.From)
-	msgpack.List(&c.Cursor, "row", &b.Rows, 1, MaxFrame, c.row)
+	c.List("row", &b.Rows, 1, MaxFrame, c.row)
 	if b.From > math.MaxUint64-uint64(len(b.Rows)) {
 		c.Fail("from", "%d rows after number %d", len(b.Rows), b.From)
 	}
 
 	c.batch = b
 	entries := c.findLastRows(b.Rows)
-	msgpack.List(&c.Cursor, "entry", &b.Entries, entries, entries, c.entry)
+	c.List("entry", &b.Entries, entries, entries, c.entry)
 	c.checkKeys(b.Entries)
 
 	if c.More(b.Kind != gossip.FreshBatch || len(b.Stubs) > 0 || b.IsRumor) {
-		msgpack.Number(&c.Cursor, "kind", &b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)
+		c.Number("kind", &b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)
 	}
 	if c.More(len(b.Stubs) > 0 || b.IsRumor) {
-		msgpack.List(&c.Cursor, "stub", &b.Stubs, 0, entries, c.stub)
+		c.List("stub", &b.Stubs, 0, entries, c.stub)
 	}
 	if c.More(b.IsRumor) {
 		c.Bool("is rumor", &b.IsRumor)
-		msgpack.Number(&c.Cursor, "tag", &b.Tag, 0, math.MaxUint32)
+		c.Number("tag", &b.Tag, 0, math.MaxUint32)
 	}
 }
 
 func (c *codec) stub(what string, entry *int) {
-	msgpack.Number(&c.Cursor, what, entry, 0, max(len(c.batch.Entries)-1, 0))
+	c.Number(what, entry, 0, max(len(c.batch.Entries)-1, 0))
 }
 
 func (c *codec) row(what string, r *gossip.BatchRow) {
 	defer c.End(c.Begin(what))
-	msgpack.Number(&c.Cursor, "entry", &r.Entry, 0, math.MaxInt32)
+	c.Number("entry", &r.Entry, 0, math.MaxInt32)
 	c.Timestamp("timestamp", &r.Timestamp)
 }
 
@@ -138,7 +137,7 @@ func (c *codec) entry(what string, p **store.Entry) {
 		implied.Version = store.Version{Timestamp: b.Rows[row-1].Timestamp, Origin: b.Origin}
 		implied.Seq = b.From + uint64(row)
 	}
-	e := msgpack.Allocated(&c.Cursor, p)
+	e := c.Allocated(p)
 	c.Entry(what, e, &implied)
 	c.entries++
 	c.namespace = e.Key.Namespace

@@ -5,7 +5,6 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/compare"
-	"hearsay/store/msgpack"
 )
 
 // prefixBitsPerDepth is the number of bits that select one of the compare.Parts.
@@ -13,7 +12,7 @@ const prefixBitsPerDepth = 4
 
 func (c *codec) comparison(what string, m *gossip.Comparison) {
 	defer c.End(c.Begin(what))
-	msgpack.Number(&c.Cursor, "step", &m.Step, compare.Sums, compare.CheckReply)
+	c.Number("step", &m.Step, compare.Sums, compare.CheckReply)
 	var minDepth, maxDepth uint8 = compare.BucketDepth, compare.BucketDepth
 	sums := 1
 	if m.Step == compare.Sums {
@@ -23,12 +22,12 @@ func (c *codec) comparison(what string, m *gossip.Comparison) {
 	}
 	c.Timestamp("stable", &m.Stable)
 	c.Timestamp("through", &m.Through)
-	msgpack.Number(&c.Cursor, "prefix", &m.Prefix, 0, math.MaxUint16)
-	msgpack.Number(&c.Cursor, "depth", &m.Depth, minDepth, maxDepth)
+	c.Number("prefix", &m.Prefix, 0, math.MaxUint16)
+	c.Number("depth", &m.Depth, minDepth, maxDepth)
 	if m.Prefix>>(prefixBitsPerDepth*m.Depth) != 0 {
 		c.Fail("prefix", "%#x at depth %d", m.Prefix, m.Depth)
 	}
-	msgpack.List(&c.Cursor, "sum", &m.Sums, sums, sums, c.Uint)
+	c.List("sum", &m.Sums, sums, sums, c.Uint)
 	c.Bool("settled", &m.Settled)
 	c.Uint("entries", &m.Entries)
 	c.Uint("epoch", &m.Epoch)

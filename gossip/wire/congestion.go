@@ -5,20 +5,19 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/store"
-	"hearsay/store/msgpack"
 )
 
 func (c *codec) mark(what string, m *gossip.Mark) {
 	defer c.End(c.Begin(what))
 	c.Uint("serial", &m.Serial)
 	c.Bool("bulk", &m.Bulk)
-	msgpack.Number(&c.Cursor, "patience", &m.Patience, 0, gossip.MaxPatience)
+	c.Number("patience", &m.Patience, 0, gossip.MaxPatience)
 }
 
 func (c *codec) echo(what string, e *gossip.Echo) {
 	defer c.End(c.Begin(what))
 	c.Uint("serial", &e.Serial)
-	msgpack.Number(&c.Cursor, "at", &e.At, 0, math.MaxInt64)
+	c.Number("at", &e.At, 0, math.MaxInt64)
 }
 
 func (c *codec) cancel(what string, m *gossip.Cancel) {
@@ -34,6 +33,6 @@ func (c *codec) fetching(what string, m *gossip.Fetching) {
 	defer c.End(c.Begin(what))
 	c.vector("writes", &m.Writes)
 	if c.More(len(m.Rates) > 0) {
-		msgpack.List(&c.Cursor, "rates", &m.Rates, 0, len(m.Writes), c.Uint)
+		c.List("rates", &m.Rates, 0, len(m.Writes), c.Uint)
 	}
 }

@@ -3,12 +3,11 @@ package wire
 import (
 	"hearsay/gossip"
 	"hearsay/store"
-	"hearsay/store/msgpack"
 )
 
 func (c *codec) fetch(what string, f *gossip.Fetch) {
 	defer c.End(c.Begin(what))
-	msgpack.List(&c.Cursor, "piece", &f.Pieces, 1, gossip.MaxPieces, c.piece)
+	c.List("piece", &f.Pieces, 1, gossip.MaxPieces, c.piece)
 }
 
 func (c *codec) chunk(what string, m *gossip.Chunk) {
@@ -30,7 +29,7 @@ func (c *codec) chunk(what string, m *gossip.Chunk) {
 
 func (c *codec) offer(what string, o *gossip.Offer) {
 	defer c.End(c.Begin(what))
-	c.Manifest("manifest", msgpack.Allocated(&c.Cursor, &o.Manifest))
+	c.Manifest("manifest", c.Allocated(&o.Manifest))
 }
 
 func (c *codec) has(what string, h *gossip.Has) {
@@ -41,8 +40,8 @@ func (c *codec) has(what string, h *gossip.Has) {
 func (c *codec) piece(what string, p *gossip.Piece) {
 	defer c.End(c.Begin(what))
 	c.Upload("upload", &p.Upload)
-	msgpack.Number(&c.Cursor, "offset", &p.Offset, 0, store.MaxValue)
-	msgpack.Number(&c.Cursor, "size", &p.Size, 0, store.MaxChunk) // 0 in a probe
+	c.Number("offset", &p.Offset, 0, store.MaxValue)
+	c.Number("size", &p.Size, 0, store.MaxChunk) // 0 in a probe
 	c.BytesHead("hash", len(p.Hash), len(p.Hash), len(p.Hash))
 	c.Raw(p.Hash[:])
 	if p.Offset > store.MaxValue-p.Size {

@@ -3,7 +3,6 @@ package wire
 import (
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
-	"hearsay/store/msgpack"
 )
 
 func (c *codec) lease(what string, m *gossip.LeaseMessage) {
@@ -33,7 +32,7 @@ func (c *codec) leaseStep(what string, m *lease.Message) {
 		most  = uint64(lease.Reply)<<stepShift | flagKnown | flagGranted
 	)
 	n := uint64(m.Step)<<stepShift | flagIf(m.Known, flagKnown) | flagIf(m.Granted, flagGranted)
-	msgpack.Number(&c.Cursor, what, &n, least, most)
+	c.Number(what, &n, least, most)
 	if c.Reading() {
 		m.Step = lease.Step(n >> stepShift)
 		m.Known = n&flagKnown != 0

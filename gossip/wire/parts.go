@@ -5,12 +5,11 @@ import (
 
 	"hearsay/clock"
 	"hearsay/store"
-	"hearsay/store/msgpack"
 )
 
 func (c *codec) vector(what string, v *store.VersionVector) {
 	byOrigin := func(a, b store.Dot) int { return a.Origin.Compare(b.Origin) }
-	msgpack.Set(&c.Cursor, what, (*[]store.Dot)(v), 0, MaxFrame, c.dot, byOrigin)
+	c.Set(what, (*[]store.Dot)(v), 0, MaxFrame, c.dot, byOrigin)
 }
 
 func (c *codec) dot(what string, d *store.Dot) {
@@ -21,7 +20,7 @@ func (c *codec) dot(what string, d *store.Dot) {
 
 // nodes encodes a sorted set of node IDs.
 func (c *codec) nodes(what string, ids *[]store.NodeID, most int) {
-	msgpack.Set(&c.Cursor, what, ids, 0, most, c.Node, cmp.Compare[store.NodeID])
+	c.Set(what, ids, 0, most, c.Node, cmp.Compare[store.NodeID])
 }
 
 // optionalNode encodes a node ID that may be empty.

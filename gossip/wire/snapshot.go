@@ -5,7 +5,6 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/store"
-	"hearsay/store/msgpack"
 )
 
 func (c *codec) snapshotRequest(what string, r *gossip.SnapshotRequest) {
@@ -22,7 +21,7 @@ func (c *codec) snapshotPage(what string, p *gossip.SnapshotPage) {
 	c.key("from", &p.From)
 	c.key("next", &p.Next)
 	c.OriginTable("origin", 0, MaxFrame, p.Entries)
-	msgpack.Set(&c.Cursor, "entry", &p.Entries, 0, MaxFrame, c.entry, func(e, f *store.Entry) int { return e.Key.Compare(f.Key) })
+	c.Set("entry", &p.Entries, 0, MaxFrame, c.entry, func(e, f *store.Entry) int { return e.Key.Compare(f.Key) })
 	c.vector("version vector", &p.Vector)
 	c.facts("facts", &p.Facts)
 	c.Uint("total", &p.Total)

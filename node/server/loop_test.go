@@ -348,8 +348,7 @@ func TestLoopWriterGoesAway(t *testing.T) {
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 1 {
 			t.Errorf("the queue counts %d writes, want the abandoned one until the node replies", held.Count)
 		}
-		time.Sleep(2 * time.Minute) // virtual time: the reply comes
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute) // the reply comes
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 0 {
 			t.Errorf("the queue counts %d writes after the reply, want 0", held.Count)
 		}
@@ -368,7 +367,7 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 					return nil
 				},
 				commit: func() error {
-					time.Sleep(time.Minute) // virtual time
+					<-time.After(time.Minute)
 					return nil
 				},
 			}
@@ -390,8 +389,7 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 			if _, err := l.write(ctx, []node.Write{large, later}, time.Second); err == nil {
 				t.Error("the write is done, want it refused or given up")
 			}
-			time.Sleep(time.Hour) // virtual time
-			synctest.Wait()
+			synctest.Sleep(time.Hour)
 			slices.SortFunc(dropped, func(a, b store.Upload) int { return cmp.Compare(a.Number, b.Number) })
 			if want := []store.Upload{large.Manifest.Upload, later.Manifest.Upload}; !slices.Equal(dropped, want) {
 				t.Errorf("with a client that waits %v the uploads %v are dropped, want %v", patience, dropped, want)
@@ -477,8 +475,7 @@ func TestLoopTicks(t *testing.T) {
 		f := &fakeNode{every: 10 * time.Millisecond}
 		l := newTestLoop(t, f)
 		start(t, l)
-		time.Sleep(time.Second) // virtual time
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if got := len(f.ticks); got != 101 {
 			t.Errorf("%d steps in a second with one every 10ms, want 101", got)
 		}

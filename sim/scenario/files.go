@@ -35,7 +35,7 @@ type parsedFile struct {
 
 // readFile returns the content of the file that n names. It returns nil if n is missing, or after
 // an error. The errors of parse must begin with the number of a line.
-func readFile[T any](r *reader, n text, maxBytes int64, parse func(io.Reader) (*T, error)) *T {
+func (r *reader) readFile[T any](n text, maxBytes int64, parse func(io.Reader) (*T, error)) *T {
 	switch {
 	case n == nil || r.err != nil:
 		return nil

@@ -56,7 +56,7 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 // matrixFile reads the round trips from a file, which must have all of them. The file may call a
 // region by its id or by its name.
 func (r *reader) matrixFile(n text, regions []region) map[[2]string]geo.Percentiles {
-	file := readFile(r, n, wan.MaxFileBytes, wan.Parse)
+	file := r.readFile(n, wan.MaxFileBytes, wan.Parse)
 	if file == nil {
 		return nil
 	}

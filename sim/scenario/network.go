@@ -161,7 +161,7 @@ func (r *reader) intraRegion(n object[percentilesSpec], noise bool) geo.Percenti
 	if n == nil && noise {
 		return geo.WithinRegion
 	}
-	s := decode[percentilesSpec](r, n)
+	s := r.decode[percentilesSpec](n)
 	p50 := r.duration(s.P50, geo.WithinRegion.P50)
 	p99 := r.duration(s.P99, p50)
 	return r.ascending(n, p50, p99, r.duration(s.P999, p99))
@@ -184,7 +184,7 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 	permille := func(n share, otherwise int64) int64 {
 		return r.number(n, millionths, thousand*otherwise, 0, 100*million) / thousand
 	}
-	s := decode[jitterSpec](r, n)
+	s := r.decode[jitterSpec](n)
 	median := permille(s.Median, 0)
 	t := constant(median)
 	if sigma := r.number(s.Sigma, thousandths, 0, 0, 3*thousand); sigma > 0 {
@@ -194,7 +194,7 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 	if s.Tail == nil {
 		return t
 	}
-	tail := decode[tailSpec](r, s.Tail)
+	tail := r.decode[tailSpec](s.Tail)
 	const (
 		defaultShare = million / thousand // 0.1%
 		defaultUpTo  = 4 * thousand       // four times the base delay
@@ -213,5 +213,5 @@ func (r *reader) loss(n object[lossSpec]) int {
 		r.reject(model, "can only be iid, for independent losses; for bursts, repeat a fault, "+
 			"such as {do: net.loss, p: 80%%, for: 1s, every: 5s, until: 30s}")
 	}
-	return int(r.share(decode[lossSpec](r, n).P, 0))
+	return int(r.share(r.decode[lossSpec](n).P, 0))
 }

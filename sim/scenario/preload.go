@@ -58,7 +58,7 @@ func (r *reader) preload(workloads list[workloadSpec], cfg *sim.Config) {
 	var bytes int64
 	loaded := map[string]bool{}
 	for i, n := range yamlfile.Items(workloads) {
-		s := decode[workloadSpec](r, n)
+		s := r.decode[workloadSpec](n)
 		if r.err != nil || !r.flag(s.Keys.Preload, false) {
 			continue
 		}

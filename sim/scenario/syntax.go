@@ -67,15 +67,15 @@ func (r *reader) prepare(n ast.Node, path string) ast.Node {
 }
 
 // decode decodes n, which may be nil, into a struct of type T.
-func decode[T any](r *reader, n ast.Node) T { return decodeWith[T](r, n, yamlfile.Decoder{}) }
+func (r *reader) decode[T any](n ast.Node) T { return r.decodeWith[T](n, yamlfile.Decoder{}) }
 
 // decodeKnown is like decode, but skips unknown fields. It is for mappings whose valid fields
 // depend on the value of one of them, and the caller checks them with reader.only.
-func decodeKnown[T any](r *reader, n ast.Node) T {
-	return decodeWith[T](r, n, yamlfile.Decoder{AllowUnknown: true})
+func (r *reader) decodeKnown[T any](n ast.Node) T {
+	return r.decodeWith[T](n, yamlfile.Decoder{AllowUnknown: true})
 }
 
-func decodeWith[T any](r *reader, n ast.Node, d yamlfile.Decoder) (spec T) {
+func (r *reader) decodeWith[T any](n ast.Node, d yamlfile.Decoder) (spec T) {
 	if n != nil {
 		d.Decode(yamlfile.Field{Path: n.GetPath(), Value: n}, &spec)
 	}

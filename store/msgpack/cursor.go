@@ -193,7 +193,7 @@ func (c *Cursor) Null(absent bool) bool {
 func (c *Cursor) AtArray() bool { return c.Reading() && c.peek() == kindArray }
 
 // Number encodes or decodes an unsigned number between lo and hi, inclusive.
-func Number[T ~int | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64](c *Cursor, name string, v *T, lo, hi T) {
+func (c *Cursor) Number[T ~int | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64](name string, v *T, lo, hi T) {
 	if !c.Reading() {
 		_ = c.nextField().EncodeUint(uint64(*v))
 	} else if n := c.readUint(name); n <= uint64(hi) || (c.Lenient() && uint64(T(n)) == n) {
@@ -322,7 +322,7 @@ func (c *Cursor) Repeat(name string, n int, element func(i int)) {
 // element encodes or decodes one element, and should be a method value that is bound to the Cursor.
 // It does not take the Cursor as an argument, because that would make the Cursor escape to the
 // heap.
-func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(name string, v *T)) {
+func (c *Cursor) List[T any](name string, list *[]T, lo, hi int, element func(name string, v *T)) {
 	n := c.arrayLength(name, len(*list), lo, hi)
 	fields := c.fields
 	if c.Reading() && n > 0 {
@@ -345,8 +345,8 @@ func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(nam
 }
 
 // Set is like List, but requires the elements to be strictly ascending, which rules out duplicates.
-func Set[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(string, *T), compare func(a, b T) int) {
-	List(c, name, list, lo, hi, element)
+func (c *Cursor) Set[T any](name string, list *[]T, lo, hi int, element func(string, *T), compare func(a, b T) int) {
+	c.List(name, list, lo, hi, element)
 	for i := 1; i < len(*list) && !c.Lenient() && c.err == nil; i++ {
 		if compare((*list)[i-1], (*list)[i]) >= 0 {
 			c.Fail(fmt.Sprint(name, " ", i), "out of order")
@@ -355,7 +355,7 @@ func Set[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(stri
 }
 
 // Allocated returns *p. When decoding, it first sets *p to a new value.
-func Allocated[T any](c *Cursor, p **T) *T {
+func (c *Cursor) Allocated[T any](p **T) *T {
 	if c.Reading() {
 		*p = new(T)
 	}

@@ -112,7 +112,7 @@ func (b *batch) lookup(key store.Key) (*store.Entry, error) {
 		return e, nil
 	}
 	s := b.store
-	e, err := read(s, func() (*store.Entry, error) { return s.finder.find(s.db, key) })
+	e, err := s.read(func() (*store.Entry, error) { return s.finder.find(s.db, key) })
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 	if i+1 == store.Buckets { // the hash has overflowed
 		upper = []byte{kindHash + 1}
 	}
-	return read(s, func() (found []*store.Entry, err error) {
+	return s.read(func() (found []*store.Entry, err error) {
 		err = each(s.db, firstKeyOf(i), upper, func(k, _ []byte) (bool, error) {
 			key, err := parseKey(hashPrefix, k)
 			if err != nil {

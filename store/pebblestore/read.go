@@ -15,12 +15,12 @@ import (
 
 // Get implements store.Reader.
 func (s *Store) Get(key store.Key) (*store.Entry, error) {
-	return read(s, func() (*store.Entry, error) { return get(s.db, key) })
+	return s.read(func() (*store.Entry, error) { return get(s.db, key) })
 }
 
 // Scan implements store.Reader.
 func (s *Store) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
-	return read(s, func() ([]*store.Entry, error) { return scan(s.db, start, end, limit) })
+	return s.read(func() ([]*store.Entry, error) { return scan(s.db, start, end, limit) })
 }
 
 // Rows implements store.Store.
@@ -33,7 +33,7 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, trimmed)
 	}
 
-	rows, err := read(s, func() ([]store.Row, error) { return readRows(s.db, origin, after, covered, limit) })
+	rows, err := s.read(func() ([]store.Row, error) { return readRows(s.db, origin, after, covered, limit) })
 	last := after + uint64(len(rows))
 	if err == nil && len(rows) < limit && last < covered {
 		err = fmt.Errorf("%w: row %d is missing", store.ErrCorrupt, last+1)
@@ -49,7 +49,7 @@ func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, err
 	s.mu.Lock()
 	vector := s.vector.Of(node).Clone()
 	s.mu.Unlock()
-	return read(s, func() ([]store.LogRow, error) {
+	return s.read(func() ([]store.LogRow, error) {
 		rows, err := rowsAboveGaps(s.db, node, vector, limit)
 		return rows, corrupt(err)
 	})
@@ -58,7 +58,7 @@ func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, err
 // Snapshot implements store.Store. Close the snapshot promptly, because Pebble keeps overwritten
 // data on disk while it is open.
 func (s *Store) Snapshot() (store.Snapshot, error) {
-	return read(s, func() (store.Snapshot, error) {
+	return s.read(func() (store.Snapshot, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.snapshots++

@@ -13,7 +13,7 @@ type Stats struct {
 // Stats returns the current statistics. It reads nothing from disk, but it can block while the disk
 // is stalled, because Pebble waits for its manifest.
 func (s *Store) Stats() (Stats, error) {
-	return read(s, func() (Stats, error) {
+	return s.read(func() (Stats, error) {
 		stats := Stats{Pebble: s.db.Metrics()}
 		s.mu.Lock()
 		defer s.mu.Unlock()

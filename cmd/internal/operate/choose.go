@@ -28,7 +28,7 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	if len(ports) == 1 {
 		return Choice{Admin: ports.First()}, nil
 	}
-	nodes, skipped, err := AskAll(ctx, ports, func(admin *client.Admin, ctx context.Context) (Choice, error) {
+	nodes, skipped, err := ports.AskAll(ctx, func(admin *client.Admin, ctx context.Context) (Choice, error) {
 		status, err := admin.Status(ctx)
 		return Choice{Admin: admin, status: &status}, err
 	})

@@ -53,9 +53,8 @@ func (p Ports) ForEach(f func(i int, admin *client.Admin) error) []error {
 
 // AskAll sends a query to all nodes concurrently. It returns the results of those that responded,
 // in the order of ports, and the errors of the others. It fails only if no node responds.
-func AskAll[T any](
+func (ports Ports) AskAll[T any](
 	ctx context.Context,
-	ports Ports,
 	query func(*client.Admin, context.Context) (T, error),
 ) (results []T, skipped []error, err error) {
 	ports = ports.expand(ctx)

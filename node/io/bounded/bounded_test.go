@@ -70,7 +70,7 @@ func TestTimeLimits(t *testing.T) {
 		r, w := io.Pipe()
 		go func() {
 			for range 3 {
-				time.Sleep(MaxSilence - 1) // virtual time
+				<-time.After(MaxSilence - 1)
 				fmt.Fprint(w, "a")
 			}
 		}()

@@ -40,7 +40,7 @@ func (keys *BulkKeys) UnmarshalJSON(text []byte) error {
 
 // BulkGet runs the bulk read q and writes the response.
 func (f *Frontend) BulkGet(w http.ResponseWriter, r *http.Request, ns Namespace, q kv.BulkGet, format BulkFormat) error {
-	found, err := Find(f, w, r, ns, func(v *kv.View, id string) ([]kv.Found, error) { return loadBulk(r.Context(), v, id, q) })
+	found, err := f.Find(w, r, ns, func(v *kv.View, id string) ([]kv.Found, error) { return loadBulk(r.Context(), v, id, q) })
 	if err != nil {
 		return err
 	}

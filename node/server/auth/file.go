@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -28,21 +28,19 @@ type File struct {
 	Tokens []Token `json:"tokens"`
 }
 
-// Parse decodes and validates a token file. It rejects unknown fields, because a misspelled
-// "namespaces" would otherwise grant access to all namespaces.
+// Parse decodes and validates a token file. It rejects unknown and repeated fields, because a
+// misspelled or second "namespaces" could otherwise grant access to all namespaces.
 func Parse(text []byte) (f File, err error) {
 	if secret.In(string(text)) { // errors, listings and logs quote the fields
 		return File{}, errors.New("not a token file: it contains a secret, but must have only the hashes of secrets")
 	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	dec.DisallowUnknownFields()
-	if err := dec.Decode(&f); err != nil {
-		if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-			err = fmt.Errorf("line %d: %w", 1+bytes.Count(text[:min(e.Offset, int64(len(text)))], []byte("\n")), err)
+	if err := json.Unmarshal(text, &f, json.RejectUnknownMembers(true)); err != nil {
+		if e, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+			err = fmt.Errorf("line %d: %w", 1+bytes.Count(text[:e.ByteOffset], []byte("\n")), err)
 		}
 		return File{}, fmt.Errorf(`not a token file of the form {"tokens": [...]}: %w`, err)
 	}
-	if _, err := dec.Token(); !errors.Is(err, io.EOF) || f.Tokens == nil {
+	if f.Tokens == nil {
 		return File{}, errors.New(`not a token file: it must be a single object of the form {"tokens": [...]}`)
 	}
 	_, err = f.index()
@@ -154,8 +152,6 @@ func (f File) replace(path string) error {
 				return err
 			}
 		}
-		enc := json.NewEncoder(next)
-		enc.SetIndent("", "  ")
-		return errors.Join(enc.Encode(f), next.Chmod(mode))
+		return errors.Join(json.MarshalEncode(jsontext.NewEncoder(next, jsontext.WithIndent("  ")), f), next.Chmod(mode))
 	})
 }

@@ -100,7 +100,7 @@ func (h *handler) delete(w http.ResponseWriter, r *http.Request, ns api.Namespac
 }
 
 func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error {
-	e, err := api.Find(h.Frontend, w, r, ns, func(v *kv.View, id string) (*store.Entry, error) {
+	e, err := h.Find(w, r, ns, func(v *kv.View, id string) (*store.Entry, error) {
 		e, err := v.GetCached(id, key, q.Get("cache_ttl"))
 		return e, api.DescribeMissing(w.Header(), v, id, key, err)
 	})

@@ -53,7 +53,7 @@ func (req request) listKeys() (any, error) {
 }
 
 func (req request) entry() (*store.Entry, error) {
-	e, err := api.Find(req.Frontend, req.w, req.r, req.checkNamespace, func(v *kv.View, id string) (*store.Entry, error) {
+	e, err := req.Find(req.w, req.r, req.checkNamespace, func(v *kv.View, id string) (*store.Entry, error) {
 		e, err := v.Get(id, req.key)
 		return e, api.DescribeMissing(req.w.Header(), v, id, req.key, err)
 	})

@@ -20,5 +20,5 @@ func Test(t *testing.T, test func(*testing.T)) {
 // a connection whose request body has not ended, even after Close, and a bubble panics if it ends
 // before its goroutines do.
 func awaitLingeringServers() {
-	time.Sleep(time.Second) // virtual time
+	synctest.Sleep(time.Second)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/zap"
@@ -51,7 +52,7 @@ func (l *link) open(t *testing.T, id store.NodeID, change func(*transport.Config
 	}
 	t.Cleanup(func() {
 		tr.Close()
-		time.Sleep(time.Minute) // virtual time, in which memberlist's goroutines and the connections end
+		synctest.Sleep(time.Minute) // in which memberlist's goroutines and the connections end
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -122,7 +123,7 @@ func (l *link) carry(reset func()) (sender, receiver net.Conn) {
 	go func() {
 		defer exit.Close()
 		for s := range segments {
-			time.Sleep(time.Until(s.arrival)) // virtual time
+			<-time.After(time.Until(s.arrival))
 			if len(s.data) == 0 {
 				continue
 			}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hearsay/gossip"
@@ -63,7 +64,7 @@ func TestSlowMessageArrivesOverTheEmulatedNetwork(t *testing.T) {
 				a, b := (&link{rate: unlimited}).pair(t, func(cfg *transport.Config) { cfg.WAN = network })
 				network.SetFaults([]wan.Fault{{From: []string{"name-a"}, Rate: rate}})
 				a.send("b", tt.message)
-				time.Sleep(time.Duration(tt.size) * time.Second / rate) // virtual time
+				synctest.Sleep(time.Duration(tt.size) * time.Second / rate)
 				if got := b.messages("a"); len(got) > 0 {
 					t.Error("the message was faster than the link")
 				}
@@ -136,7 +137,7 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 		log, logs := observed()
 		a, b := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, logTo(log))
 		for start := time.Now(); time.Since(start) < 2*time.Minute; {
-			time.Sleep(time.Second) // virtual time
+			synctest.Sleep(time.Second)
 			if got := a.Members(); len(got) != 1 || !got[0].Connected {
 				t.Fatalf("Members() = %+v, want b with a stream", got)
 			}
@@ -160,7 +161,7 @@ func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
 			if len(a.Members()) != 1 {
 				t.Fatalf("b is missing %v after its stream came up", time.Since(start))
 			}
-			time.Sleep(100 * time.Millisecond) // virtual time
+			synctest.Sleep(100 * time.Millisecond)
 		}
 	})
 }
@@ -205,7 +206,7 @@ func TestSlowUnidentifiedPeerIsDisconnected(t *testing.T) {
 					for _, b := range []byte(tt.opening) {
 						// The write fails once the node has hung up.
 						_, _ = conn.Write([]byte{b})
-						time.Sleep(bytePause) // virtual time
+						<-time.After(bytePause)
 					}
 				}()
 				conn.SetReadDeadline(time.Now().Add(tt.closedAt + margin)) //nolint:errcheck // the connection is open
