@@ -27,7 +27,7 @@ func (c *checker) checkStable(m sim.Machine) {
 		c.checkAfterSnapshot(m)
 	}
 	state.stable = view.Stable
-	state.needsSnapshot = view.NeedsSnapshot
+	state.needsSnapshot, state.interrupted = view.NeedsSnapshot, false
 }
 
 // checkStableEverywhere checks that all members have synced the writes at or below a new stable
