@@ -95,10 +95,9 @@ func (r Refusal) Code() string {
 	return ""
 }
 
-// ProvesNoEffect reports whether a single write that has failed with r was certainly not stored. An
-// overloaded node may also stop waiting for the confirmation of a write.
+// ProvesNoEffect reports whether a single write that has failed with r was certainly not stored.
 func (r Refusal) ProvesNoEffect() bool {
-	return r == ErrDown || (r.Code() != "" && r != ErrUnconfirmed && r != ErrOverloaded && r != ErrStopping)
+	return r == ErrDown || (r.Code() != "" && r != ErrUnconfirmed && r != ErrStopping)
 }
 
 // RefusalWithCode returns the Refusal that has the given Code, or "".

@@ -93,7 +93,7 @@ func TestQuorumCall(t *testing.T) {
 	}, {
 		name: "a write without a response is unknown", quorum: plain, kind: put,
 		responses: responses{has(2, 5)},
-		rounds:    "probe[0 1 2] store[2]", outcome: consistency.Info,
+		rounds:    "probe[0 1 2] store[2]", outcome: consistency.Info, refusal: node.ErrNoResponse,
 	}, {
 		name: "a write fails if its node lacks what was read", quorum: abd, kind: put,
 		responses: responses{has(2, 0), has(2, 5), has(0, 7), refuses(2, behind)},

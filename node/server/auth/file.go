@@ -35,8 +35,12 @@ func Parse(text []byte) (f File, err error) {
 		return File{}, errors.New("not a token file: it contains a secret, but must have only the hashes of secrets")
 	}
 	if err := json.Unmarshal(text, &f, json.RejectUnknownMembers(true)); err != nil {
+		line := func(offset int64) int { return 1 + bytes.Count(text[:offset], []byte("\n")) }
 		if e, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-			err = fmt.Errorf("line %d: %w", 1+bytes.Count(text[:e.ByteOffset], []byte("\n")), err)
+			err = fmt.Errorf("line %d: %w", line(e.ByteOffset), e.Err)
+		} else if e, ok := errors.AsType[*json.SemanticError](err); ok && errors.Is(err, json.ErrUnknownName) {
+			err = fmt.Errorf("line %d: unknown field %q; a token has name, sha256, scopes and namespaces, in lower case",
+				line(e.ByteOffset), e.JSONPointer.LastToken())
 		}
 		return File{}, fmt.Errorf(`not a token file of the form {"tokens": [...]}: %w`, err)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
+	"unicode/utf8"
 )
 
 // A Scope is a kind of access. Scopes are independent of each other, except that Admin includes all
@@ -93,6 +95,8 @@ func (t *Token) validate() (h hash, err error) {
 	case !t.Limited():
 	case len(t.Namespaces) == 0 || slices.Contains(t.Namespaces, ""):
 		return h, errors.New("the list of namespaces is empty or has an empty element; leave it out to allow all namespaces")
+	case !utf8.ValidString(strings.Join(t.Namespaces, " ")):
+		return h, errors.New("a namespace is not valid UTF-8")
 	case t.Has(Admin):
 		return h, errors.New("the scope admin cannot be limited to namespaces, because a backup contains all of them")
 	case !t.Has(Read) && !t.Has(Write):
