@@ -9,8 +9,8 @@ import (
 	"hearsay/node/testsupport/testenv"
 )
 
-// One reachable call of reflect's Method or MethodByName, as in text/template, makes the linker keep
-// every exported method. That adds over a tenth to the program.
+// One reachable call of reflect's Method or MethodByName, as in text/template, makes the linker
+// keep every exported method. That adds over a tenth to the program.
 func TestLinkerRemovesUnusedMethods(t *testing.T) {
 	testenv.LongOnly(t, "links the program")
 	if err := testenv.TrackSource("."); err != nil {

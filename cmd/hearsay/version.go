@@ -25,7 +25,7 @@ func newVersion() *cobra.Command {
 	}
 }
 
-// addVersionFlag gives root a flag that prints what the command does. That of cobra has other words.
+// addVersionFlag gives root a flag that prints what the command does. Cobra's has other words.
 func addVersionFlag(root *cobra.Command) {
 	asked := root.Flags().BoolP("version", "v", false, "print the version")
 	_ = root.Flags().SetAnnotation("version", cobra.FlagSetByCobraAnnotation, []string{"true"}) // nothing completes after it

@@ -20,7 +20,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 )
 
 //go:embed preface.txt
@@ -211,7 +210,7 @@ func licences(modules []*module) (string, error) {
 			if err != nil {
 				return "", err
 			}
-			text := decode(content)
+			text := string(content)
 			if headings[text] == "" {
 				texts = append(texts, text)
 			}
@@ -227,17 +226,4 @@ func licences(modules []*module) (string, error) {
 		fmt.Fprintf(&out, "\n%s\n%s\n", headings[text], strings.TrimRight(text, "\n"))
 	}
 	return out.String(), nil
-}
-
-// decode returns content as UTF-8. Any other content is taken for Latin-1, which the FreeType
-// License uses for its copyright sign.
-func decode(content []byte) string {
-	if utf8.Valid(content) {
-		return string(content)
-	}
-	var text strings.Builder
-	for _, b := range content {
-		text.WriteRune(rune(b))
-	}
-	return text.String()
 }

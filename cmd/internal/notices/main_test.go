@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"hearsay/node/testsupport/testenv"
 )
@@ -31,22 +32,24 @@ func TestNoticesHaveEveryKindOfSource(t *testing.T) {
 	}
 	notices := readFile(t, path)
 	for kind, want := range map[string]string{
-		"Go":                       `## Go, with its runtime and standard library: LICENSE\n(## .*\n)*\nCopyright 2009 The Go Authors`,
-		"a module under the MPL":   `hashicorp/memberlist@v.*: LICENSE\n`,
-		"a module of the engine":   `tidwall/btree/v2@v.*: LICENSE\n`,
-		"a module only for macOS":  `ncruces/go-strftime@v.*: LICENSE\n`,
-		"a NOTICE":                 `client_golang@v.*: NOTICE\n`,
-		"a package with its own":   `pebble/v2@v.*: internal/arenaskl/LICENSE\n`,
-		"a font":                   `SIL OPEN FONT LICENSE`,
-		"a directory with Latin-1": `copyright © <year> The FreeType`,
-		"the web app":              `## preact - `,
-		"a report":                 `## modern-gif - `,
-		"data":                     `cloudflare-colo-list`,
-		"hearsay itself":           `# The licence of hearsay\n\s+Apache License`,
+		"Go":                      `## Go, with its runtime and standard library: LICENSE\n(## .*\n)*\nCopyright 2009 The Go Authors`,
+		"a module under the MPL":  `hashicorp/memberlist@v.*: LICENSE\n`,
+		"a module of the engine":  `tidwall/btree/v2@v.*: LICENSE\n`,
+		"a module only for macOS": `ncruces/go-strftime@v.*: LICENSE\n`,
+		"a NOTICE":                `client_golang@v.*: NOTICE\n`,
+		"a package with its own":  `pebble/v2@v.*: internal/arenaskl/LICENSE\n`,
+		"a font":                  `SIL OPEN FONT LICENSE`,
+		"the web app":             `## preact - `,
+		"a report":                `## modern-gif - `,
+		"data":                    `cloudflare-colo-list`,
+		"hearsay itself":          `# The licence of hearsay\n\s+Apache License`,
 	} {
 		if !regexp.MustCompile(want).MatchString(notices) {
 			t.Errorf("%s: the notices lack %q", kind, want)
 		}
+	}
+	if !utf8.ValidString(notices) {
+		t.Error("a licence is not in UTF-8")
 	}
 	if strings.Contains(notices, "## pgregory.net/rapid") {
 		t.Error("the notices list a module that only tests use")

@@ -52,14 +52,14 @@ func (p Ports) ForEach(f func(i int, admin *client.Admin) error) []error {
 }
 
 // AskAll sends a query to all nodes concurrently. It returns the results of those that responded,
-// in the order of ports, and the errors of the others. It fails only if no node responds.
-func (ports Ports) AskAll[T any](
+// in the order of p, and the errors of the others. It fails only if no node responds.
+func (p Ports) AskAll[T any](
 	ctx context.Context,
 	query func(*client.Admin, context.Context) (T, error),
 ) (results []T, skipped []error, err error) {
-	ports = ports.expand(ctx)
-	all := make([]T, len(ports))
-	errs := ports.ForEach(func(i int, admin *client.Admin) (err error) {
+	p = p.expand(ctx)
+	all := make([]T, len(p))
+	errs := p.ForEach(func(i int, admin *client.Admin) (err error) {
 		all[i], err = query(admin, ctx)
 		return err
 	})

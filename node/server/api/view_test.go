@@ -292,7 +292,7 @@ func TestEachStateNamesItsCause(t *testing.T) {
 
 		w, r := httptest.NewRecorder(), newRequest(t.Context(), "GET", "Hearsay-Wait", "0")
 		if v, err := api.AwaitView(w, r, b); err != nil {
-			api.PrepareError(w, r, nil, err)
+			api.WriteError(w, api.PrepareError(w, r, nil, err))
 		} else {
 			v.Close()
 		}
