@@ -45,7 +45,7 @@ func (n *Node) resumeTimes() {
 	// Without subtracting savedWallLead, each quick restart would move the time of day further
 	// ahead.
 	stopped := max(0, saved.wall-int64(savedWallLead))
-	n.day.wall = max(now.Wall, stopped)
+	n.day.wall, n.day.first = max(now.Wall, stopped), now
 	if saved.wall == 0 { // the node has never run
 		n.startSteady(n.day.wall)
 	} else {

@@ -56,6 +56,8 @@ type timeOfDay struct {
 	// time at which the node last stopped.
 	lastBelieved clock.Reading
 	started      bool
+	// first is the reading of the first step, by which the node sees a jump until started is set.
+	first clock.Reading
 	// steppedAt is the monotonic time at which the node last saw a step of its wall clock, or 0.
 	steppedAt time.Duration
 	// doubtSince is the monotonic time from which longestDoubt counts.
@@ -86,6 +88,7 @@ func (n *Node) advanceTimes(previous clock.Reading) {
 	}
 	d.lastBelieved.Wall += int64(slept)
 	d.agreed.Wall += int64(slept)
+	d.first.Wall += int64(slept)
 
 	elapsed := now.Mono - previous.Mono + slept
 	d.wall += int64(elapsed)
@@ -179,7 +182,7 @@ func (n *Node) verdictAt(now clock.Reading) verdict {
 		return comparing
 	case time.Duration(d.lastBelieved.Wall-now.Wall) > n.maxAhead() && !doubtIsOver:
 		return setBack
-	case step > smallStep && d.started && !n.engine.MajorityAgrees(now):
+	case step > smallStep && (d.started || now.StepSince(d.first) > smallStep) && !n.engine.MajorityAgrees(now):
 		return unconfirmed
 	}
 	return believed
