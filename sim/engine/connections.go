@@ -155,6 +155,9 @@ func (c *connections) recipient(m *machine, id store.NodeID) (int, bool) {
 		}
 	}
 	i, ok := c.fleet.directory.byID[id]
+	if ids := c.peerIDs[m.index]; ok && ids[i] != id && slices.Contains(ids, id) {
+		return slices.Index(ids, id), true // the stream of m still leads to a copy that has stopped
+	}
 	return i, ok
 }
 
