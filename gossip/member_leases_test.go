@@ -34,6 +34,7 @@ func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
 		peers:      newPeerSet(self, &cfg, nil),
 		own:        &ownWrites{},
 		progress:   owner,
+		clones:     &cloneDetector{},
 	}
 	random := rand.New(rand.NewPCG(1, 0))
 	timestamp := func() clock.Timestamp { return clock.Timestamp{Wall: clock.Time(random.Int64N(4))} }
