@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net"
@@ -68,6 +70,35 @@ func startEtcd(g *group, sites []site) (all []replica, err error) {
 		}
 	}
 	return all, nil
+}
+
+// etcdCluster has the type clusterStart.
+func etcdCluster(g *group, sites []site, keys int) (*cluster, error) {
+	replicas, err := startEtcd(g, sites)
+	if err != nil {
+		return nil, err
+	}
+	leader := replicas[0].(etcdReplica)
+	for first := 1; first <= keys && err == nil; first += keysPerFill {
+		puts := make([]etcd.Op, min(keysPerFill, keys-first+1))
+		for i := range puts {
+			value := make([]byte, valueBytes)
+			rand.Read(value)
+			puts[i] = etcd.OpPut(numberedKey(first+i), string(value))
+		}
+		_, err = leader.Txn(g.ctx).Then(puts...).Commit()
+	}
+
+	// gRPC carries all requests on one connection. HTTP takes one for each, as it does for hearsay.
+	overGRPC := func(key string, value []byte) (bool, error) { return false, leader.put(g.ctx, key, value) }
+	client, url := sites[0].httpClient(), "http://"+leader.Endpoints()[0]+"/v3/kv/put"
+	overHTTP := func(key string, value []byte) (bool, error) {
+		encode := base64.StdEncoding.EncodeToString
+		body := fmt.Appendf(nil, `{"key":"%s","value":"%s"}`, encode([]byte(key)), encode(value))
+		_, _, err := send(client, "POST", url, body)
+		return false, err
+	}
+	return &cluster{group: g, clients: []writer{{protocol: "over HTTP", put: overHTTP}, {protocol: "over gRPC", put: overGRPC}}}, err
 }
 
 type etcdReplica struct{ *etcd.Client }

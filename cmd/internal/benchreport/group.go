@@ -23,6 +23,7 @@ const retryPause = 50 * time.Millisecond
 type group struct {
 	ctx     context.Context
 	dir     string
+	servers []*process
 	cleanUp []func()
 }
 
@@ -34,9 +35,7 @@ func withGroup[T any](ctx context.Context, f func(*group) (T, error)) (value T, 
 		return value, err
 	}
 	value, err = f(g)
-	for _, cleanUp := range slices.Backward(g.cleanUp) {
-		cleanUp()
-	}
+	g.end()
 	if err != nil && ctx.Err() == nil {
 		return value, fmt.Errorf("%w (the servers' logs are in %s)", err, g.dir)
 	}
@@ -44,6 +43,19 @@ func withGroup[T any](ctx context.Context, f func(*group) (T, error)) (value T, 
 }
 
 func (g *group) atEnd(f func()) { g.cleanUp = append(g.cleanUp, f) }
+
+func (g *group) end() {
+	for _, cleanUp := range slices.Backward(g.cleanUp) {
+		cleanUp()
+	}
+}
+
+// subgroup returns an empty group that ends with g.
+func (g *group) subgroup(name string) (*group, error) {
+	sub := &group{ctx: g.ctx, dir: filepath.Join(g.dir, name)}
+	g.atEnd(sub.end)
+	return sub, os.Mkdir(sub.dir, 0o700)
+}
 
 // A process is a server that runs in a directory of its own, with its log next to that directory.
 type process struct{ *exec.Cmd }
@@ -55,6 +67,7 @@ func (g *group) start(name, program string, args ...string) (*process, error) {
 	if err := os.Mkdir(p.Dir, 0o700); err != nil {
 		return nil, err
 	}
+	g.servers = append(g.servers, p)
 	g.atEnd(p.kill)
 	return p, p.restart()
 }

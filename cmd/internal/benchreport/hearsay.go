@@ -35,8 +35,7 @@ func startNode(g *group, b build, at site, i int, peer string, seeds []string) (
 	if err != nil {
 		return nil, err
 	}
-	local := &http.Client{Timeout: patience, Transport: &http.Transport{DialContext: at.dial}}
-	return &node{process: p, api: "http://" + api, peer: peer, admin: admin, client: local}, nil
+	return &node{process: p, api: "http://" + api, peer: peer, admin: admin, client: at.httpClient()}, nil
 }
 
 // startHearsay starts a cluster with a node at each site, and creates the namespace.
@@ -76,6 +75,20 @@ func startHearsay(g *group, b build, sites ...site) ([]*node, error) {
 		n.namespaceID = created.Result.ID
 	}
 	return nodes, nil
+}
+
+// cluster has the type clusterStart.
+func (b build) cluster(g *group, sites []site, keys int) (*cluster, error) {
+	nodes, err := startHearsay(g, b, sites...)
+	if err != nil {
+		return nil, err
+	}
+	n := nodes[0]
+	put := func(key string, value []byte) (bool, error) {
+		_, header, err := send(n.client, "PUT", n.api+"/"+key, value, "X-KV-Namespace", namespace)
+		return header.Get("Hearsay-Consistency") != "region", err
+	}
+	return &cluster{group: g, clients: []writer{{put: put}}}, n.putInBulk(g, 1, keys, keysPerFill, numberedKey)
 }
 
 var client = &http.Client{Timeout: patience}

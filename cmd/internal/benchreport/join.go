@@ -38,7 +38,7 @@ func loadAndJoin(g *group, b build) ([]float64, error) {
 	}
 	donor := nodes[0]
 	start := time.Now()
-	if err := donor.putInBulk(g, 1, joinKeys, scatteredKey); err != nil {
+	if err := donor.putInBulk(g, 1, joinKeys, maxBulk, scatteredKey); err != nil {
 		return nil, err
 	}
 	loading, err := donor.keyRates(g, time.Since(start))
@@ -70,7 +70,7 @@ func scatteredKey(i int) string { return fmt.Sprintf("%.8x", sha256.Sum256(fmt.A
 // keyRates returns the keys that the node has stored per second of elapsed time, and per second of
 // its processor time. The latter includes the compactions that it had yet to do.
 func (n *node) keyRates(g *group, elapsed time.Duration) ([]float64, error) {
-	if err := n.awaitIdle(g); err != nil {
+	if err := g.awaitCalm(); err != nil {
 		return nil, err
 	}
 	busy, err := cpuTime(n.Process.Pid)

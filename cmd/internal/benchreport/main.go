@@ -29,6 +29,7 @@ var experiments = map[string]func(*bench, context.Context) error{
 	"regions":    (*bench).regions,
 	"reads":      (*bench).reads,
 	"writes":     (*bench).writes,
+	"throughput": (*bench).throughput,
 	"join":       (*bench).join,
 	"visibility": (*bench).visibility,
 	"idle":       (*bench).idle,
@@ -37,7 +38,7 @@ var experiments = map[string]func(*bench, context.Context) error{
 
 // The simulator comes first, while this process is small. Linux counts the memory of a parent
 // toward the peak of its children.
-const allExperiments = "simulator,regions,reads,writes,join,visibility,idle"
+const allExperiments = "simulator,regions,reads,writes,throughput,join,visibility,idle"
 
 // A build is a directory with the programs to measure: hearsay, and engine.test, which is the test
 // binary of sim/engine.
@@ -50,6 +51,11 @@ type bench struct {
 	build   build
 	rounds  int
 	results []result
+
+	// The settings of the experiment throughput.
+	earlier build // a further contender, unless it is empty
+	sizes   []int
+	keys    int
 }
 
 func main() {
@@ -66,13 +72,18 @@ func run(ctx context.Context) error {
 	programs := flag.String("build", "", "`directory` with the hearsay and engine.test to measure")
 	out := flag.String("out", "", "`directory` for the table, the plots and the values of every run")
 	only := flag.String("only", allExperiments, "the experiments to run, separated by commas")
-	rounds := flag.Int("rounds", 5, "how often each side of a comparison runs")
+	rounds := flag.Int("rounds", 7, "how often each side of a comparison runs")
+	earlier := flag.String("earlier", "", "`directory` with another hearsay, with which throughput also compares")
+	nodes := flag.Int("nodes", 0, "the size of the clusters of throughput (default 1, 3 and 9)")
+	keys := flag.Int("keys", 100_000, "the number of keys that throughput stores and overwrites")
 	flag.Parse()
 	switch {
 	case *programs == "" || *out == "" || flag.NArg() > 0:
 		return errors.New("want -build and -out, and no arguments; 'make bench-report' prepares them")
 	case *rounds < 1:
 		return fmt.Errorf("-rounds is %d, want at least 1", *rounds)
+	case *nodes < 0 || *keys < 1:
+		return fmt.Errorf("-nodes is %d and -keys %d, want positive numbers", *nodes, *keys)
 	}
 	names := strings.Split(*only, ",")
 	if i := slices.IndexFunc(names, func(name string) bool { return experiments[name] == nil }); i >= 0 {
@@ -82,7 +93,10 @@ func run(ctx context.Context) error {
 		return err
 	}
 
-	b := &bench{build: build(*programs), rounds: *rounds}
+	b := &bench{build: build(*programs), rounds: *rounds, earlier: build(*earlier), sizes: []int{1, 3, 9}, keys: *keys}
+	if *nodes > 0 {
+		b.sizes = []int{*nodes}
+	}
 	var failure error
 	for _, name := range names {
 		if err := experiments[name](b, ctx); err != nil {

@@ -36,9 +36,11 @@ func table(results []result) string {
 			fmt.Fprintf(&b, "| %s | %s | | | | |\n", title, value)
 		}
 		for _, baseline := range r.series[1:] {
-			ratios := r.series[0].ratios(baseline)
-			fmt.Fprintf(&b, "| %s | %s | %s | %s | %.2f | %.2f–%.2f |\n",
-				title, value, baseline.name, threeDigits(median(baseline.values)), median(ratios), slices.Min(ratios), slices.Max(ratios))
+			ratio := "|" // a count of zero has none
+			if ratios := r.series[0].ratios(baseline); !slices.Contains(baseline.values, 0) {
+				ratio = fmt.Sprintf("%.2f | %.2f–%.2f", median(ratios), slices.Min(ratios), slices.Max(ratios))
+			}
+			fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", title, value, baseline.name, threeDigits(median(baseline.values)), ratio)
 			title = "" // only the first row of a metric has these cells
 			value = ""
 		}

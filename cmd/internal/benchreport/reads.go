@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"net/http"
@@ -84,22 +82,24 @@ func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
 
 // fill puts the keys from first to last, and waits until the node is idle.
 func (n *node) fill(g *group, first, last int) error {
-	if err := n.putInBulk(g, first, last, func(i int) string { return fmt.Sprint("key-", i) }); err != nil {
+	if err := n.putInBulk(g, first, last, maxBulk, numberedKey); err != nil {
 		return err
 	}
-	return n.awaitIdle(g)
+	return g.awaitCalm()
 }
 
+// maxBulk is the most keys that a bulk put may have.
+const maxBulk = 10_000
+
 // putInBulk gives the keys from key(first) to key(last) random values, which do not compress.
-func (n *node) putInBulk(g *group, first, last int, key func(int) string) error {
+func (n *node) putInBulk(g *group, first, last, perRequest int, key func(int) string) error {
 	type pair struct {
 		Key    string `json:"key"`
 		Value  []byte `json:"value"`
 		Base64 bool   `json:"base64"`
 	}
-	const maxBulk = 10_000
-	for ; first <= last && g.ctx.Err() == nil; first += maxBulk {
-		pairs := make([]pair, min(maxBulk, last-first+1))
+	for ; first <= last && g.ctx.Err() == nil; first += perRequest {
+		pairs := make([]pair, min(perRequest, last-first+1))
 		for i := range pairs {
 			pairs[i] = pair{Key: key(first + i), Value: make([]byte, valueBytes), Base64: true}
 			rand.Read(pairs[i].Value)
@@ -113,18 +113,6 @@ func (n *node) putInBulk(g *group, first, last int, key func(int) string) error 
 		}
 	}
 	return g.ctx.Err()
-}
-
-// awaitIdle waits until the node is idle, so that no measurement competes with its compactions.
-func (n *node) awaitIdle(g *group) error {
-	const idleCores = 0.1
-	return g.await(func() error {
-		busy, err := g.cpuUsage(n.Process.Pid, time.Second)
-		if err == nil && busy > idleCores {
-			return errors.New("the node is still busy a minute after its last write")
-		}
-		return err
-	})
 }
 
 // imitate starts a bare net/http server that always sends the headers and the body of one of n's

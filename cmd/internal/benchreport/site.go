@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"runtime"
 	"strings"
@@ -70,6 +71,10 @@ func (s site) dial(ctx context.Context, network, address string) (conn net.Conn,
 // Dial implements nats.CustomDialer.
 func (s site) Dial(network, address string) (net.Conn, error) {
 	return s.dial(context.Background(), network, address)
+}
+
+func (s site) httpClient() *http.Client {
+	return &http.Client{Timeout: patience, Transport: &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: throughputClients}}
 }
 
 // startAt is like start, for a server at s.
