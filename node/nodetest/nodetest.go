@@ -38,7 +38,7 @@ type Config struct {
 	Network *wan.Network
 	// Node has the settings that all nodes share. Start sets each node's identity, directory and
 	// ports. The cache size is for all nodes together: they share one block cache, and divide
-	// Node.EntryCacheBytes.
+	// Node.Store.EntryCacheBytes.
 	Node server.Config
 
 	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client ports get the next

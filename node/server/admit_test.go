@@ -46,7 +46,7 @@ func openWithNamespace(t *testing.T, memory int64) (s *server.Server, path strin
 	cfg.MemoryLimit = memory
 	cfg.FileLimit = 1 << 20
 	cfg.Store.CacheBytes = 64 << 20
-	cfg.EntryCacheBytes = 0 // so that requests share no entries
+	cfg.Store.EntryCacheBytes = 0 // so that requests share no entries
 	s = open(t, cfg)
 	awaitReady(t, s)
 	var created struct{ Result struct{ ID string } }

@@ -1,14 +1,14 @@
-// Package entrycache wraps a store.Store with a cache of decoded entries, which all of its
-// snapshots share.
+// Package entrycache keeps a store's recently read and written entries in decoded form. The store's
+// snapshots and its batch share the cache.
 //
-// A snapshot returns exactly what the wrapped store's snapshot would. Commits are numbered, and
-// each snapshot knows the number of a commit that it includes. The cache maintains one invariant:
+// A read returns exactly what it would without the cache. Commits are numbered, and each reader
+// knows the number of a commit that its data includes. The cache maintains one invariant:
 //
-//	A cached key has not changed in any commit after item.since.
+//	A cached item is the state of its key in commit item.since, and in all that have begun later.
 //
-// Two rules maintain it. A commit removes its keys from the cache before it changes them in the
-// store. And a snapshot adds a key only if no later commit has removed keys from the key's shard. A
-// snapshot can therefore use every item whose since is not above its own number.
+// Two rules maintain it. A commit replaces the items of its keys before it changes them in the
+// store. And a reader adds a key only if no later commit has changed the key's shard. A reader can
+// therefore use every item whose since is not above its own number.
 package entrycache
 
 import (
@@ -21,7 +21,6 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
-	"hearsay/clock"
 	"hearsay/store"
 )
 
@@ -32,39 +31,39 @@ const (
 	// itemOverhead is the approximate memory that an item takes in addition to store.Entry.Size, in
 	// bytes: the rest of the Entry struct, a list element and a slot in a map.
 	itemOverhead = 450
+	// maxFilling is the most keys that a commit adds to the cache. A larger commit belongs to a bulk
+	// load or a snapshot, which would evict everything else, and spend a tenth of its time on that.
+	maxFilling = 256
 )
 
-// A Store is a store.Store whose snapshots cache the results of Get, including ErrNotFound. All
-// other reads bypass the cache.
-type Store struct {
-	store.Store
+// A Cache is safe for concurrent use, but commits must not overlap.
+type Cache struct {
 	commits atomic.Uint64 // the number of completed commits
 	seed    maphash.Seed
 	shards  [shardCount]shard
 }
 
-// New wraps s with a cache of about maxBytes. From then on, every batch must be created through the
-// result.
-func New(s store.Store, maxBytes int64) *Store {
-	c := &Store{Store: s, seed: maphash.MakeSeed()}
+// New returns an empty cache of about maxBytes.
+func New(maxBytes int64) *Cache {
+	c := &Cache{seed: maphash.MakeSeed()}
 	for i := range c.shards {
 		c.shards[i].init(maxBytes / shardCount)
 	}
 	return c
 }
 
-func (c *Store) shardOf(key store.Key) *shard {
+func (c *Cache) shardOf(key store.Key) *shard {
 	return &c.shards[maphash.Comparable(c.seed, key)%shardCount]
 }
 
-// Stats describes the size of a cache, and the reads that it has served.
+// Stats describes the size of a cache, and the calls of View.Get.
 type Stats struct {
 	Bytes        int64
 	Hits, Misses uint64
 }
 
 // Stats returns the current statistics.
-func (c *Store) Stats() (total Stats) {
+func (c *Cache) Stats() (total Stats) {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
@@ -76,31 +75,36 @@ func (c *Store) Stats() (total Stats) {
 	return total
 }
 
-// Snapshot implements store.Store.
-func (c *Store) Snapshot() (store.Snapshot, error) {
-	// The number is read first, so a concurrent commit can only make it too low. That is safe,
-	// because the snapshot then uses and adds only keys that this commit did not change.
-	commit := c.commits.Load()
-	inner, err := c.Store.Snapshot()
-	if err != nil {
-		return nil, err
+// Commit calls write, which must change no keys but those in entries. That map has their entries
+// after the commit, or nil for a key that has none. If write fails, no later commit may follow.
+func (c *Cache) Commit(entries map[store.Key]*store.Entry, write func() error) error {
+	commit := c.commits.Load() + 1
+	for key, e := range entries {
+		c.shardOf(key).replace(key, item{entry: e, since: commit}, len(entries) <= maxFilling)
 	}
-	return &snapshot{Snapshot: inner, cache: c, commit: commit}, nil
+	if err := write(); err != nil {
+		return err
+	}
+	c.commits.Store(commit)
+	return nil
 }
 
-type snapshot struct {
-	store.Snapshot
-	cache  *Store
-	commit uint64 // the snapshot includes the commits up to this one
-	closed atomic.Bool
+// A View is the cache as of one commit.
+type View struct {
+	cache  *Cache
+	commit uint64
 }
 
-func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
-	if s.closed.Load() {
-		return nil, store.ErrClosed
-	}
-	shard := s.cache.shardOf(key)
-	switch e, cached := shard.get(key, s.commit); {
+// View returns the view for a snapshot that is taken after this call. A commit in between makes the
+// view older than the snapshot. That is safe, because the view then uses and adds only keys that
+// this commit did not change.
+func (c *Cache) View() View { return View{cache: c, commit: c.commits.Load()} }
+
+// Get returns the entry of key, or store.ErrNotFound. If neither is cached, it caches the result of
+// read.
+func (v View) Get(key store.Key, read func(store.Key) (*store.Entry, error)) (*store.Entry, error) {
+	shard := v.cache.shardOf(key)
+	switch e, cached := shard.get(key, v.commit); {
 	case e != nil:
 		return e, nil
 	case cached:
@@ -108,63 +112,29 @@ func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
 	}
 	// The key is copied, so that neither the cache nor the entry retains the buffer of a request.
 	key = store.Key{Namespace: strings.Clone(key.Namespace), Name: strings.Clone(key.Name)}
-	e, err := s.Snapshot.Get(key)
+	e, err := read(key)
 	if err == nil || errors.Is(err, store.ErrNotFound) {
-		shard.add(key, item{entry: e, since: s.commit})
+		shard.fill(key, item{entry: e, since: v.commit})
 	}
 	return e, err
 }
 
-func (s *snapshot) Close() error {
-	s.closed.Store(true)
-	return s.Snapshot.Close()
-}
-
-// NewBatch implements store.Store.
-func (c *Store) NewBatch() store.Batch { return &batch{Batch: c.Store.NewBatch(), cache: c} }
-
-// A batch overrides every method that changes an entry, in order to record the key.
-type batch struct {
-	store.Batch
-	cache   *Store
-	changed []store.Key
-}
-
-func (b *batch) Put(e *store.Entry) error {
-	b.changed = append(b.changed, e.Key)
-	return b.Batch.Put(e)
-}
-
-func (b *batch) Remove(key store.Key) error {
-	b.changed = append(b.changed, key)
-	return b.Batch.Remove(key)
-}
-
-func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Entry, more bool, err error) {
-	removed, more, err = b.Batch.Collect(stable, limit)
-	for _, e := range removed {
-		b.changed = append(b.changed, e.Key)
+// Peek returns the entry of key if that is cached, and otherwise nil. It changes nothing, so a peer
+// that catches up on old writes does not evict the entries of clients.
+func (v View) Peek(key store.Key) *store.Entry {
+	s := v.cache.shardOf(key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if it, ok := s.items.Peek(key); ok && it.since <= v.commit {
+		return it.entry
 	}
-	return removed, more, err
-}
-
-func (b *batch) Commit(sync bool) error {
-	commit := b.cache.commits.Load() + 1 // a store has only one batch at a time
-	for _, key := range b.changed {
-		b.cache.shardOf(key).invalidate(key, commit)
-	}
-	b.changed = nil
-	if err := b.Batch.Commit(sync); err != nil {
-		return err
-	}
-	b.cache.commits.Store(commit)
 	return nil
 }
 
 // An item is the cached state of a key.
 type item struct {
 	entry *store.Entry // nil if the key has no entry
-	since uint64       // the number of the snapshot that read the key
+	since uint64       // the number of the commit or the view that cached it
 }
 
 func (it item) size(key store.Key) int64 {
@@ -178,9 +148,9 @@ func (it item) size(key store.Key) int64 {
 type shard struct {
 	maxBytes int64
 
-	mu          sync.Mutex
-	items       *simplelru.LRU[store.Key, item]
-	invalidated uint64 // the last commit that changed a key of this shard; it may still be running
+	mu      sync.Mutex
+	items   *simplelru.LRU[store.Key, item]
+	changed uint64 // the last commit that changed a key of this shard; it may still be running
 	Stats
 }
 
@@ -202,25 +172,42 @@ func (s *shard) get(key store.Key, commit uint64) (e *store.Entry, cached bool) 
 	return nil, false
 }
 
-// add caches an item, unless it is too large or a later commit may have changed its key.
-func (s *shard) add(key store.Key, it item) {
-	size := it.size(key)
+// fill caches an item that was read, unless a later commit may have changed its key.
+func (s *shard) fill(key store.Key, it item) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if size > s.maxBytes || s.invalidated > it.since || s.items.Contains(key) {
+	if s.changed <= it.since && !s.items.Contains(key) {
+		s.add(key, it)
+	}
+}
+
+// replace caches an item that the commit it.since is about to write. Unless fill is set, it does so
+// only if the key is cached already.
+func (s *shard) replace(key store.Key, it item, fill bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changed = it.since
+	if !fill && !s.items.Contains(key) {
 		return
+	}
+	if it.entry == nil || !s.add(key, it) {
+		s.items.Remove(key)
+	}
+}
+
+// add caches an item in place of the key's old one, unless it is too large.
+func (s *shard) add(key store.Key, it item) (added bool) {
+	size := it.size(key)
+	if size > s.maxBytes {
+		return false
+	}
+	if old, ok := s.items.Peek(key); ok { // Add does not report it as evicted
+		s.Bytes -= old.size(key)
 	}
 	s.items.Add(key, it)
 	s.Bytes += size
 	for s.Bytes > s.maxBytes {
 		s.items.RemoveOldest()
 	}
-}
-
-// invalidate removes key, which the given commit is about to change.
-func (s *shard) invalidate(key store.Key, commit uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.items.Remove(key)
-	s.invalidated = commit
+	return true
 }

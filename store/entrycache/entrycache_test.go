@@ -3,113 +3,85 @@ package entrycache_test
 import (
 	"errors"
 	"io"
+	"maps"
 	"math/rand/v2"
-	"reflect"
 	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"hearsay/clock"
 	"hearsay/store"
 	"hearsay/store/entrycache"
-	"hearsay/store/memstore"
-	"hearsay/store/pebblestore"
-	"hearsay/store/storetest"
 )
 
 const ample = 16 << 20 // a cache of this size evicts nothing in these tests
 
-func TestContract(t *testing.T) {
-	storetest.Run(t, func(*testing.T) (store.Store, func() store.Store) {
-		s := memstore.New()
-		return entrycache.New(s, ample), func() store.Store {
-			s.Crash()
-			return entrycache.New(s, ample)
-		}
+func key(i int) store.Key { return store.Key{Namespace: "ns", Name: strconv.Itoa(i)} }
+
+// entries are the changes of a commit, or the state of a store after one.
+type entries map[store.Key]*store.Entry
+
+// puts returns entries for the keys from first to last, which share one value.
+func puts(first, last, valueBytes int) entries {
+	all, value := entries{}, make([]byte, valueBytes)
+	for i := first; i <= last; i++ {
+		all[key(i)] = &store.Entry{Key: key(i), Value: value}
+	}
+	return all
+}
+
+func (state entries) read(key store.Key) (*store.Entry, error) {
+	defer runtime.Gosched() // a commit could interfere between a read and its caching
+	if e := state[key]; e != nil {
+		return e, nil
+	}
+	return nil, store.ErrNotFound
+}
+
+// A cachedStore keeps each state in a map of its own, and yields wherever another goroutine could
+// interfere with the cache.
+type cachedStore struct {
+	*entrycache.Cache
+	state atomic.Pointer[entries]
+}
+
+func newStore(maxBytes int64, stored entries) *cachedStore {
+	s := &cachedStore{Cache: entrycache.New(maxBytes)}
+	s.state.Store(&stored)
+	return s
+}
+
+func (s *cachedStore) commit(changes entries) {
+	next := maps.Clone(*s.state.Load())
+	maps.Copy(next, changes)
+	_ = s.Commit(changes, func() error {
+		runtime.Gosched()
+		s.state.Store(&next)
+		runtime.Gosched()
+		return nil
 	})
 }
 
-func key(i int) store.Key { return store.Key{Namespace: "ns", Name: strconv.Itoa(i)} }
-
-func entry(i int, seq uint64, valueBytes int) *store.Entry {
-	return &store.Entry{
-		Key:     key(i),
-		Value:   make([]byte, valueBytes),
-		Seq:     seq,
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: clock.Time(seq)}},
-	}
-}
-
-func commit(t *testing.T, s store.Store, fill func(store.Batch) error) {
-	t.Helper()
-	b := s.NewBatch()
-	if err := errors.Join(fill(b), b.Commit(false), b.Close()); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func snapshot(t *testing.T, s store.Store) store.Snapshot {
-	t.Helper()
-	snap, err := s.Snapshot()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { snap.Close() })
-	return snap
-}
-
-// A yielding store lets other goroutines run around each commit, snapshot and read, which is where
-// they could interfere with the cache.
-type yielding struct{ store.Store }
-
-func (s yielding) NewBatch() store.Batch { return yieldingBatch{s.Store.NewBatch()} }
-
-func (s yielding) Snapshot() (store.Snapshot, error) {
+func (s *cachedStore) snapshot() (entrycache.View, entries) {
+	view := s.View()
 	runtime.Gosched()
-	defer runtime.Gosched()
-	inner, err := s.Store.Snapshot()
-	return yieldingSnapshot{inner}, err
+	return view, *s.state.Load()
 }
 
-type yieldingBatch struct{ store.Batch }
-
-func (b yieldingBatch) Commit(sync bool) error {
-	runtime.Gosched()
-	defer runtime.Gosched()
-	return b.Batch.Commit(sync)
-}
-
-type yieldingSnapshot struct{ store.Snapshot }
-
-func (s yieldingSnapshot) Get(key store.Key) (*store.Entry, error) {
-	defer runtime.Gosched()
-	return s.Snapshot.Get(key)
-}
-
-// Readers take snapshots at any moment of a commit, and keep them across later commits. Scan
-// bypasses the cache, so it tells what each Get must return.
+// Readers take snapshots at any moment of a commit, and keep them across later commits.
 func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	const keys, readers, commits = 8, 4, 1500
-	opt := pebblestore.DefaultOptions() // memstore is not safe for concurrent use
-	opt.FS = vfs.NewMem()
-	opt.MemTableBytes = 256 << 10
-	disk, err := pebblestore.Open("store", opt)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := entrycache.New(yielding{disk}, ample)
-	defer s.Close()
-
+	s := newStore(ample, entries{})
 	var done atomic.Bool
 	var reading sync.WaitGroup
 	for range readers {
 		reading.Go(func() {
 			for !done.Load() && !t.Failed() {
-				compareWithScan(t, s, keys)
+				view, state := s.snapshot()
+				for range rand.IntN(4 * keys) {
+					checkRead(t, view, state, key(rand.IntN(keys)))
+				}
 			}
 		})
 	}
@@ -118,118 +90,116 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 
 	// On a busy machine, the readers may need further commits to get enough hits.
 	const minHits, maxCommits = commits, 1000 * commits
-	needsHits := func(seq uint64) bool { return s.Stats().Hits < minHits && seq < maxCommits }
-	for seq := uint64(1); seq <= commits || needsHits(seq); seq++ {
-		commit(t, s, func(b store.Batch) error {
-			e := entry(rand.IntN(keys), seq, 0)
-			switch rand.IntN(5) {
-			case 0:
-				return b.Remove(e.Key)
-			case 1:
-				_, _, err := b.Collect(e.Version.Timestamp, keys)
-				return err
-			case 2:
-				e.Value = nil
-				e.Tombstone = true
-			}
-			return b.Put(e)
-		})
+	for n := 0; n < commits || (s.Stats().Hits < minHits && n < maxCommits); n++ {
+		switch i := rand.IntN(keys); rand.IntN(20) {
+		case 0:
+			s.commit(puts(i, i+300, 0)) // too many to be added
+		case 1:
+			s.commit(puts(i, i, ample/32)) // too large for the cache
+		case 2, 3, 4, 5:
+			s.commit(entries{key(i): nil})
+		default:
+			s.commit(puts(i, i, 0))
+		}
 	}
 	if stats := s.Stats(); stats.Hits < minHits {
 		t.Errorf("too few reads used the cache: %+v", stats)
 	}
 }
 
-func compareWithScan(t *testing.T, s store.Store, keys int) {
-	snap, err := s.Snapshot()
-	if err != nil {
-		t.Error(err)
-		return
+func checkRead(t *testing.T, view entrycache.View, state entries, k store.Key) {
+	if got := view.Peek(k); got != nil && got != state[k] {
+		t.Errorf("Peek(%v) = %p, but the snapshot has %p", k, got, state[k])
 	}
-	defer snap.Close()
-	all, err := snap.Scan(store.Key{}, store.Key{}, keys)
-	if err != nil {
-		t.Error(err)
+	if got, err := view.Get(k, state.read); got != state[k] || (got == nil) != errors.Is(err, store.ErrNotFound) {
+		t.Errorf("Get(%v) = %p, %v, but the snapshot has %p", k, got, err, state[k])
 	}
-	want := make(map[store.Key]*store.Entry)
-	for _, e := range all {
-		want[e.Key] = e
-	}
-	for range rand.IntN(4 * keys) {
-		k := key(rand.IntN(keys))
-		got, err := snap.Get(k)
-		if !reflect.DeepEqual(got, want[k]) {
-			t.Errorf("Get(%v) = %+v, %v, but the snapshot has %+v", k, got, err, want[k])
+}
+
+func TestReadsAndWritesFillTheCache(t *testing.T) {
+	s := newStore(ample, puts(0, 0, 1))
+	for range 2 {
+		s.commit(puts(1, 1, 1))
+		view, state := s.snapshot()
+		for i := range 3 { // the first key is only read, the second is written, and the third is absent
+			checkRead(t, view, state, key(i))
 		}
-		if (got == nil) != errors.Is(err, store.ErrNotFound) {
-			t.Errorf("Get(%v) = %+v, %v, want either an entry or ErrNotFound", k, got, err)
+	}
+	if got := s.Stats(); got.Hits != 4 || got.Misses != 2 {
+		t.Errorf("Stats() = %+v, want 4 hits, and misses only for the first reads of the unwritten keys", got)
+	}
+}
+
+func TestBulkCommitOnlyUpdatesCachedKeys(t *testing.T) {
+	const most = 256
+	s := newStore(ample, entries{})
+	s.commit(puts(1, most, 1))
+	bulk := puts(most, 2*most, 1)
+	s.commit(bulk)
+	for i, cached := range map[int]bool{1: true, most: true, most + 1: false} {
+		if got := s.View().Peek(key(i)); (got != nil) != cached || (got != nil && got != (*s.state.Load())[key(i)]) {
+			t.Errorf("Peek of key %d = %v, want its latest entry: %t", i, got, cached)
 		}
 	}
 }
 
-func TestCommitKeepsOtherKeysCached(t *testing.T) {
-	s := entrycache.New(memstore.New(), ample)
-	commit(t, s, func(b store.Batch) error { return errors.Join(b.Put(entry(0, 1, 1)), b.Put(entry(1, 2, 1))) })
-	for seq := range uint64(2) {
-		snap := snapshot(t, s)
-		for i := range 3 { // the third key is absent
-			_, _ = snap.Get(key(i))
-		}
-		commit(t, s, func(b store.Batch) error { return b.Put(entry(0, 3+seq, 1)) })
+func TestFailedCommitIsNotRead(t *testing.T) {
+	s := newStore(ample, puts(0, 0, 1))
+	if err := s.Commit(puts(0, 0, 2), func() error { return io.ErrShortWrite }); !errors.Is(err, io.ErrShortWrite) {
+		t.Fatalf("Commit() = %v, want the error of the store", err)
 	}
-	// The first round misses all three keys, and the second one only the key that has changed.
-	if got := s.Stats(); got.Hits != 2 || got.Misses != 4 {
-		t.Errorf("Stats() = %+v, want 2 hits and 4 misses", got)
-	}
+	view, state := s.snapshot()
+	checkRead(t, view, state, key(0))
 }
 
 func TestSizeIsBounded(t *testing.T) {
 	const maxBytes, keys = 1 << 20, 5000
-	tests := []struct {
+	for _, tt := range []struct {
 		name        string
 		stored      int // the number of keys that exist
 		valueBytes  int
-		least, most int64 // the size of the cache after all keys were read
+		least, most int64 // the size of the cache after all keys were read, and again after writes
 	}{
 		{name: "absent keys", least: maxBytes * 3 / 4, most: maxBytes},
 		{name: "small values", stored: keys, valueBytes: 256, least: maxBytes * 3 / 4, most: maxBytes},
 		{name: "values larger than a shard are not cached", stored: keys, valueBytes: maxBytes / 32},
-	}
-	for _, tt := range tests {
-		s := entrycache.New(memstore.New(), maxBytes)
-		value := make([]byte, tt.valueBytes) // shared by all entries, to save memory
-		commit(t, s, func(b store.Batch) (err error) {
-			for i := range tt.stored {
-				e := entry(i, uint64(i+1), 0)
-				e.Value = value
-				err = errors.Join(err, b.Put(e))
+	} {
+		s := newStore(maxBytes, puts(1, tt.stored, tt.valueBytes))
+		check := func(after string) {
+			if got := s.Stats().Bytes; got < tt.least || got > tt.most {
+				t.Errorf("%s: the cache has %d bytes after the %s, want %d to %d", tt.name, got, after, tt.least, tt.most)
 			}
-			return err
-		})
-		snap := snapshot(t, s)
-		for i := range keys {
-			_, _ = snap.Get(key(i))
 		}
-		if got := s.Stats().Bytes; got < tt.least || got > tt.most {
-			t.Errorf("%s: the cache has %d bytes, want %d to %d", tt.name, got, tt.least, tt.most)
+		view, state := s.snapshot()
+		for i := 1; i <= keys; i++ {
+			checkRead(t, view, state, key(i))
 		}
+		check("reads")
+		for last := 200; last <= tt.stored; last += 100 { // each key is written twice
+			s.commit(puts(last-199, last, tt.valueBytes))
+		}
+		check("writes")
 	}
 }
 
-// An unreadable store has snapshots whose reads fail.
-type unreadable struct{ store.Store }
-
-func (unreadable) Snapshot() (store.Snapshot, error) { return unreadableSnapshot{}, nil }
-
-type unreadableSnapshot struct{ store.Snapshot }
-
-func (unreadableSnapshot) Get(store.Key) (*store.Entry, error) { return nil, io.ErrUnexpectedEOF }
-func (unreadableSnapshot) Close() error                        { return nil }
+func TestOverwritesDoNotAddToTheSize(t *testing.T) {
+	s := newStore(ample, entries{})
+	for valueBytes := range 100 {
+		s.commit(puts(0, 9, valueBytes))
+	}
+	for i := range 10 {
+		s.commit(entries{key(i): nil})
+	}
+	if got := s.Stats().Bytes; got != 0 {
+		t.Errorf("the cache has %d bytes after all keys were removed, want 0", got)
+	}
+}
 
 func TestFailedReadIsNotCached(t *testing.T) {
-	snap := snapshot(t, entrycache.New(unreadable{}, ample))
+	view := entrycache.New(ample).View()
 	for range 2 {
-		if _, err := snap.Get(key(0)); !errors.Is(err, io.ErrUnexpectedEOF) {
+		_, err := view.Get(key(0), func(store.Key) (*store.Entry, error) { return nil, io.ErrUnexpectedEOF })
+		if !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("Get() = %v, want the error of the store", err)
 		}
 	}

@@ -112,7 +112,7 @@ func (b *batch) lookup(key store.Key) (*store.Entry, error) {
 		return e, nil
 	}
 	s := b.store
-	e, err := s.read(func() (*store.Entry, error) { return s.finder.find(s.db, key) })
+	e, err := s.getUsing(key, func() (*store.Entry, error) { return s.finder.find(s.db, key) })
 	if err != nil {
 		return nil, err
 	}
@@ -284,7 +284,7 @@ func (b *batch) Commit(sync bool) error {
 	s := b.store
 	start := time.Now()
 	s.finder.reset()
-	err := b.write(sync)
+	err := s.cache.Commit(b.entries, func() error { return b.write(sync) })
 	if sync && err == nil {
 		s.noteSynced()
 	}

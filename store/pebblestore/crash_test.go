@@ -16,20 +16,25 @@ import (
 	"hearsay/store/storetest"
 )
 
-// A crash loses unsynced data, all of it or some blocks.
+// A crash loses unsynced data, all of it or some blocks. The cache of entries is absent, has room
+// for one small entry in each shard, or evicts nothing.
 func TestContract(t *testing.T) {
-	for _, kept := range []int{0, 50} {
-		t.Run(fmt.Sprintf("%d percent of the unsynced blocks are kept", kept), func(t *testing.T) {
+	for _, tt := range []struct {
+		kept       int
+		cacheBytes int64
+	}{{kept: 0}, {kept: 50, cacheBytes: 48 << 10}, {kept: 0, cacheBytes: 16 << 20}} {
+		kept := tt.kept
+		t.Run(fmt.Sprintf("%d percent of the unsynced blocks are kept, with a cache of %d bytes", kept, tt.cacheBytes), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(1, uint64(kept)))
 			storetest.Run(t, func(t *testing.T) (store.Store, func() store.Store) {
 				fs := vfs.NewCrashableMem()
-				s := openUnverified(t, fs)
+				s := openUnverified(t, fs, tt.cacheBytes)
 				return s, func() store.Store {
 					fs = fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: kept, RNG: rng})
 					if err := s.Close(); err != nil {
 						t.Fatalf("Close of the crashed store: %v", err)
 					}
-					s = openUnverified(t, fs)
+					s = openUnverified(t, fs, tt.cacheBytes)
 					return s
 				}
 			})
@@ -39,10 +44,11 @@ func TestContract(t *testing.T) {
 
 // openUnverified opens a store without verifying its large values, whose manifests storetest makes
 // up.
-func openUnverified(t *testing.T, fs vfs.FS) *pebblestore.Store {
+func openUnverified(t *testing.T, fs vfs.FS, entryCacheBytes int64) *pebblestore.Store {
 	t.Helper()
 	opt := pebblestore.DefaultOptions()
 	opt.VerifyBytes = 0
+	opt.EntryCacheBytes = entryCacheBytes
 	return openWith(t, fs, opt)
 }
 

@@ -21,6 +21,9 @@ type Options struct {
 	// SharedCache, if not nil, is a block cache that several stores use. CacheBytes is then
 	// ignored.
 	SharedCache *pebble.Cache
+	// EntryCacheBytes is the size of the cache of decoded entries, which serves repeated reads, and
+	// the lookups that precede and follow a write. The default is 16 MiB.
+	EntryCacheBytes int64
 	// MemTableBytes is the size of one memtable. Commits stall when four memtables are waiting to
 	// be flushed, and a restart may have to replay that much of the WAL. It must be between 256 KiB
 	// and 1 GiB. The default is 16 MiB.
@@ -59,11 +62,12 @@ type Options struct {
 // DefaultOptions returns settings for a node on its own machine.
 func DefaultOptions() Options {
 	return Options{
-		CacheBytes:    64 << 20,
-		MemTableBytes: 16 << 20,
-		Compactions:   min(4, runtime.GOMAXPROCS(0)),
-		MaxOpenFiles:  1000,
-		VerifyBytes:   1 << 30,
+		CacheBytes:      64 << 20,
+		EntryCacheBytes: 16 << 20,
+		MemTableBytes:   16 << 20,
+		Compactions:     min(4, runtime.GOMAXPROCS(0)),
+		MaxOpenFiles:    1000,
+		VerifyBytes:     1 << 30,
 	}
 }
 
@@ -111,11 +115,9 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 		// Absorb bursts of writes during a slow flush.
 		MemTableStopWritesThreshold: 4,
 		CompactionConcurrencyRange:  func() (lower, upper int) { return 1, o.Compactions },
-		// Every read searches each L0 sublevel, so compact early.
-		L0CompactionThreshold: 2,
-		L0StopWritesThreshold: 20,
-		Logger:                fatal,
-		EventListener:         &events,
+		L0StopWritesThreshold:       20,
+		Logger:                      fatal,
+		EventListener:               &events,
 	}
 
 	// Bloom filters speed up the lookup that precedes each write, especially for new keys.

@@ -11,11 +11,22 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"hearsay/store"
+	"hearsay/store/entrycache"
 )
 
 // Get implements store.Reader.
 func (s *Store) Get(key store.Key) (*store.Entry, error) {
-	return s.read(func() (*store.Entry, error) { return get(s.db, key) })
+	return s.getUsing(key, func() (*store.Entry, error) { return get(s.db, key) })
+}
+
+// getUsing returns the committed entry of key from the cache, or else the result of find.
+func (s *Store) getUsing(key store.Key, find func() (*store.Entry, error)) (*store.Entry, error) {
+	return s.read(func() (*store.Entry, error) {
+		if e := s.cache.View().Peek(key); e != nil {
+			return e, nil
+		}
+		return find()
+	})
 }
 
 // Scan implements store.Reader.
@@ -62,7 +73,7 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.snapshots++
-		snap := &snapshot{store: s, deletions: s.compaction.deletions}
+		snap := &snapshot{store: s, cache: s.cache.View(), deletions: s.compaction.deletions}
 		snap.db.Store(s.db.NewSnapshot())
 		return snap, nil
 	})
@@ -72,6 +83,7 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 // a snapshot is open.
 type snapshot struct {
 	store     *Store
+	cache     entrycache.View
 	db        atomic.Pointer[pebble.Snapshot] // nil once closed
 	deletions uint64                          // compaction.deletions when the snapshot was taken
 }
@@ -81,9 +93,11 @@ func (s *snapshot) Get(key store.Key) (*store.Entry, error) {
 	if db == nil {
 		return nil, store.ErrClosed
 	}
-	e, err := get(db, key)
-	s.store.reportCorruption(err)
-	return e, err
+	return s.cache.Get(key, func(key store.Key) (*store.Entry, error) {
+		e, err := get(db, key)
+		s.store.reportCorruption(err)
+		return e, err
+	})
 }
 
 func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {

@@ -1,6 +1,10 @@
 package pebblestore
 
-import "github.com/cockroachdb/pebble/v2"
+import (
+	"github.com/cockroachdb/pebble/v2"
+
+	"hearsay/store/entrycache"
+)
 
 // Stats describes the contents of a Store and the work that Pebble has done.
 type Stats struct {
@@ -21,3 +25,6 @@ func (s *Store) Stats() (Stats, error) {
 		return stats, nil
 	})
 }
+
+// CacheStats returns the statistics of the cache of decoded entries. It never blocks for the disk.
+func (s *Store) CacheStats() entrycache.Stats { return s.cache.Stats() }

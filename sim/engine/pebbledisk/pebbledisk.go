@@ -44,6 +44,7 @@ func (d *Disk) open() {
 	opt.VerifyBytes = 0 // the invariants check large values, and storetest makes up their manifests
 	opt.FS = d.fs
 	opt.CacheBytes = 1 << 20
+	opt.EntryCacheBytes = 64 << 10 // so that a run has both hits and misses
 	opt.MemTableBytes = 256 << 10
 	opt.Compactions = 1
 	s, err := pebblestore.Open("data", opt)
