@@ -110,10 +110,11 @@ func (n *Node) ackTimeout(w Write) time.Duration {
 		return min(cmp.Or(w.AckTimeout, n.cfg.PropagationBound), n.cfg.PropagationBound)
 	case w.Ack == AckRegion:
 		return cmp.Or(min(w.AckTimeout, n.cfg.PropagationBound), forRegion)
-	case n.engine.Lease().Valid(n.step.now):
+	case n.engine.Lease().Valid(n.step.now) || n.engine.BetweenLeases(n.step.now):
 		return forRegion
 	}
-	// A node without a lease is probably partitioned, so waiting would only delay the client.
+	// A node whose lease has expired is probably partitioned, so waiting would only delay the
+	// client.
 	return 0
 }
 
@@ -124,9 +125,7 @@ func (n *Node) ackTimeout(w Write) time.Duration {
 // time. One that still has none is probably partitioned, or its region is too slow.
 func (n *Node) keepsWaiting(p pendingReply) bool {
 	now := n.step.now
-	timing := n.cfg.Gossip.Lease
-	failover := timing.Lease + timing.Slack + timing.Settle
-	givesUp := p.want == AckPreferRegion && now.Mono > p.since+failover && !n.engine.Lease().Valid(now)
+	givesUp := p.want == AckPreferRegion && now.Mono > p.since+n.cfg.Gossip.Lease.Failover() && !n.engine.Lease().Valid(now)
 	return now.Mono < p.due && !givesUp
 }
 

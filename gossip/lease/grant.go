@@ -206,3 +206,15 @@ func (g *Group) suspended(then clock.Reading) bool {
 
 // Lease returns this node's lease, as of the last TakeMessages.
 func (g *Group) Lease() Lease { return g.lease }
+
+// giveUpLease ends this node's lease because the holders or the grantors have changed.
+func (g *Group) giveUpLease() {
+	if g.lease.Valid(g.now) {
+		g.expectedBy = g.now.Mono + g.cfg.Failover()
+	}
+	g.lease = Lease{}
+}
+
+// BetweenLeases reports whether this node has given up a valid lease, and should soon get the next
+// one. That takes a round trip, unless the lease of a node that is gone has to expire first.
+func (g *Group) BetweenLeases(now clock.Reading) bool { return g.isHolder && now.Mono < g.expectedBy }

@@ -35,6 +35,7 @@ type Group struct {
 	now         clock.Reading // the time of the last input
 	grantsFrom  time.Duration // no grants before this Reading.Mono, because forgotten leases may still be valid
 	lease       Lease         // as of the last TakeMessages
+	expectedBy  time.Duration // the Reading.Mono by which a lease that was given up should be replaced
 	nextRequest time.Duration // the Reading.Mono at which to request a lease again
 	out         []Envelope
 
@@ -150,7 +151,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 		}
 	}
 	if grantorsChanged {
-		g.lease = Lease{}
+		g.giveUpLease()
 	}
 	g.nextRequest = g.now.Mono
 	g.nextCheck = g.now.Mono
@@ -217,7 +218,7 @@ func (g *Group) adoptHolders(next HolderSet) {
 	}
 	g.hardState.Holders = next
 	g.dirty = true
-	g.lease = Lease{}
+	g.giveUpLease()
 	g.isHolder = next.Has(g.self)
 	for _, p := range g.peers {
 		p.grant = grant{}

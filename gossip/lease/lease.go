@@ -120,6 +120,9 @@ func DefaultConfig() Config {
 	}
 }
 
+// Failover returns how long a region takes to drop a failed node.
+func (c Config) Failover() time.Duration { return c.Lease + c.Slack + c.Settle }
+
 // Validate returns an error if two settings contradict each other. It assumes that all are
 // positive.
 func (c Config) Validate() error {

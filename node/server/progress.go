@@ -85,7 +85,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 	}
 	p.observeMembers(old, s.identity.Node, reading)
 
-	if p.member {
+	if p.member && p.Snapshot == nil {
 		p.catchUp.observe(now, lags)
 	} else {
 		p.catchUp = newCatchUp(now)
@@ -144,8 +144,8 @@ func (p *progress) isolatedFor(now time.Duration) time.Duration {
 // missed.
 type catchUp struct {
 	// advancedAt is the monotonic time of the last progress, from which Config.StartWait counts.
-	// Progress means that the node became a member, or that its backlog fell to a new minimum but
-	// not yet to zero.
+	// Progress means that the node became a member or finished a snapshot, or that its backlog fell
+	// to a new minimum but not yet to zero.
 	advancedAt time.Duration
 	backlog    uint64 // the smallest number of missing writes so far
 }

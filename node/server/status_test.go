@@ -233,6 +233,20 @@ func TestReady(t *testing.T) {
 			t.Errorf("Ready = %v after the peer stopped, want nil", err)
 		}
 	})
+	t.Run("with a lease, also after a restart", func(t *testing.T) {
+		first := open(t, config(t.TempDir()))
+		dir := t.TempDir()
+		for _, start := range []string{"first start", "restart"} {
+			s := open(t, config(dir, first.PeerAddr()))
+			await(t, "the node to be ready", func() bool { return s.ReadyForReads() == nil })
+			v := s.View()
+			leased := v.ReadView.LeaseValid(v.Now)
+			v.Close()
+			if err := s.Close(); err != nil || !leased {
+				t.Fatalf("after its %s, the ready node has a lease: %t; Close = %v", start, leased, err)
+			}
+		}
+	})
 	t.Run("a new node that no member admits", func(t *testing.T) {
 		fast := &fastClock{SystemClock: server.NewSystemClock()}
 		cfg := config(t.TempDir(), deadAddress)

@@ -214,3 +214,18 @@ workload: {until: 2300ms, sessions: 1000, weights: {us-east: 1}, arrival: {rate:
 faults: [{at: 2s, for: 4s, do: proc.crash, on: us-east-2}]
 assert: [{always: contract}, {expect: event.write_downgraded, le: 0}]`)
 }
+
+// Each change of a region's lease holders or grantors ends all leases for a moment. A write that
+// arrives then must wait for the next lease.
+func TestWritesKeepTheirLevelWhileOtherNodesComeAndGo(t *testing.T) {
+	for _, fault := range []string{"do: member.join", "do: proc.crash, for: 3s", "do: member.leave"} {
+		mustHold(t, `scenario: v1
+name: changing-holders
+time: {warmup: 8s, run: 8s, formed: true}
+topology: {regions: [{id: us-east, nodes: 3}, eu-west]}
+workload:
+  {sessions: 1000, session: {primary: us-east-1}, weights: {us-east: 1}, arrival: {rate: 300/s}, keys: {count: 1000000}, mix: {put: 100%}}
+faults: [{at: 1s, on: us-east-3, `+fault+`}]
+assert: [{always: contract}, {expect: event.write_downgraded, le: 0}]`)
+	}
+}
