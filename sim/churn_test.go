@@ -2,10 +2,12 @@ package sim_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/node/fault"
 	"hearsay/node/testsupport/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
@@ -70,6 +72,10 @@ func TestChurnSeeds(t *testing.T) {
 // would grant each other leases if the operator had declared them switched off.
 func TestChurnOperatorMakesNoFalseDeclaration(t *testing.T) {
 	cfg := generate.Churn(1799815292793)
+	const longer = 7 * time.Second // than a restarted grantor waits for such news
+	cfg.For += longer
+	loss := slices.IndexFunc(cfg.Faults, func(f sim.Fault) bool { return fault.Is[fault.NetEpochLoss](f.Spec) })
+	cfg.Faults[loss].For += longer
 	if v := engine.Run(cfg, invariant.All()).Violation; v != nil {
 		t.Error(v)
 	}

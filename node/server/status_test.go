@@ -235,9 +235,11 @@ func TestReady(t *testing.T) {
 	})
 	t.Run("with a lease, also after a restart", func(t *testing.T) {
 		first := open(t, config(t.TempDir()))
-		dir := t.TempDir()
+		cfg := config(t.TempDir(), first.PeerAddr())
+		cfg.StartWait = time.Hour
 		for _, start := range []string{"first start", "restart"} {
-			s := open(t, config(dir, first.PeerAddr()))
+			s := open(t, cfg)
+			cfg.Transport.Bind = s.PeerAddr() // a peer needs seconds to accept a new address
 			await(t, "the node to be ready", func() bool { return s.ReadyForReads() == nil })
 			v := s.View()
 			leased := v.ReadView.LeaseValid(v.Now)
