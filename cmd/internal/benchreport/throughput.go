@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -40,6 +41,10 @@ type clusterStart func(g *group, sites []site, keys int) (*cluster, error)
 // throughput compares synced overwrites of random keys with those of etcd. The clients are Go's
 // usual ones, and their work competes with that of the servers.
 func (b *bench) throughput(ctx context.Context) error {
+	if os.Getenv("HEARSAY_CACHE_SIZE") == "" { // each node would otherwise count on the whole machine
+		os.Setenv("HEARSAY_CACHE_SIZE", "512")
+		defer os.Unsetenv("HEARSAY_CACHE_SIZE")
+	}
 	for _, nodes := range b.sizes {
 		if _, err := withGroup(ctx, func(g *group) (any, error) { return nil, b.throughputOf(g, nodes) }); err != nil {
 			return err
