@@ -73,7 +73,7 @@ func run(ctx context.Context) error {
 	out := flag.String("out", "", "`directory` for the table, the plots and the values of every run")
 	only := flag.String("only", allExperiments, "the experiments to run, separated by commas")
 	rounds := flag.Int("rounds", 7, "how often each side of a comparison runs")
-	earlier := flag.String("earlier", "", "`directory` with another hearsay, with which throughput also compares")
+	earlier := flag.String("earlier", "", "absolute `directory` with another hearsay, with which throughput also compares")
 	nodes := flag.Int("nodes", 0, "the size of the clusters of throughput (default 1, 3 and 9)")
 	keys := flag.Int("keys", 100_000, "the number of keys that throughput stores and overwrites")
 	flag.Parse()
@@ -82,8 +82,13 @@ func run(ctx context.Context) error {
 		return errors.New("want -build and -out, and no arguments; 'make bench-report' prepares them")
 	case *rounds < 1:
 		return fmt.Errorf("-rounds is %d, want at least 1", *rounds)
-	case *nodes < 0 || *keys < 1:
-		return fmt.Errorf("-nodes is %d and -keys %d, want positive numbers", *nodes, *keys)
+	case *nodes < 0:
+		return fmt.Errorf("-nodes is %d, want at least 1", *nodes)
+	case *keys < 1:
+		return fmt.Errorf("-keys is %d, want at least 1", *keys)
+	}
+	if _, err := os.Stat(build(*earlier).program("hearsay")); *earlier != "" && err != nil {
+		return fmt.Errorf("-earlier: %w", err)
 	}
 	names := strings.Split(*only, ",")
 	if i := slices.IndexFunc(names, func(name string) bool { return experiments[name] == nil }); i >= 0 {
