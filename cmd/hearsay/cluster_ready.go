@@ -11,9 +11,10 @@ func newClusterReady(ports *address) *cobra.Command {
 		Use:   "ready",
 		Short: "Check that all nodes in --admin serve reads and accept writes",
 		Long: `Succeed if all nodes in --admin serve reads and accept writes, as /readyz?write does for one
-node. A node with a full disk is not ready. A node that cannot reach other members does count as
-ready, because it still accepts writes; 'hearsay cluster status' shows such problems. The
-command also fails if the nodes belong to different clusters.
+node. A node with a full disk is not ready. A starting node waits up to 10 s for fresh data and
+its lease. After that, a node that cannot reach other members counts as ready, because it still
+accepts writes; 'hearsay cluster status' shows such problems. The command also fails if the nodes
+belong to different clusters.
 
 If the nodes have --tokens-file, an admin port needs a token with the scope metrics. Use --monitor to
 ask the monitor ports instead, which needs no token and suits the health check of a container.`,

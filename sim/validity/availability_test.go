@@ -218,14 +218,20 @@ assert: [{always: contract}, {expect: event.write_downgraded, le: 0}]`)
 // Each change of a region's lease holders or grantors ends all leases for a moment. A write that
 // arrives then must wait for the next lease.
 func TestWritesKeepTheirLevelWhileOtherNodesComeAndGo(t *testing.T) {
-	for _, fault := range []string{"do: member.join", "do: proc.crash, for: 3s", "do: member.leave"} {
+	for _, faults := range []string{
+		"{at: 1s, on: us-east-1, do: member.join}",
+		"{at: 1s, on: us-east-1, do: member.leave}",
+		"{at: 1s, on: us-east-1, do: proc.crash, for: 3s}",
+		// The returning node reaches the writer late, and leaves it out of a holder set.
+		"{at: 1s, on: us-east-1, do: proc.crash, for: 3s}, {at: 2s, for: 3400ms, do: net.cut, link: us-east-1 <-> us-east-3}",
+	} {
 		mustHold(t, `scenario: v1
 name: changing-holders
 time: {warmup: 8s, run: 8s, formed: true}
 topology: {regions: [{id: us-east, nodes: 3}, eu-west]}
 workload:
-  {sessions: 1000, session: {primary: us-east-1}, weights: {us-east: 1}, arrival: {rate: 300/s}, keys: {count: 1000000}, mix: {put: 100%}}
-faults: [{at: 1s, on: us-east-3, `+fault+`}]
+  {sessions: 1000, session: {primary: us-east-3}, weights: {us-east: 1}, arrival: {rate: 300/s}, keys: {count: 1000000}, mix: {put: 100%}}
+faults: [`+faults+`]
 assert: [{always: contract}, {expect: event.write_downgraded, le: 0}]`)
 	}
 }
