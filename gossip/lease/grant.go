@@ -215,8 +215,8 @@ func (g *Group) giveUpLease() {
 	g.lease = Lease{}
 }
 
-// BetweenLeases reports whether this node has given up a valid lease, and may soon get the next one.
-// That takes a round trip, unless the lease of a node that is gone has to expire first. It applies
-// even if the new holder set leaves this node out, because a returning node that has not connected
-// to this one yet can cause such a set for a moment.
+// BetweenLeases reports whether this node has given up a valid lease, and may soon get the next
+// one. That takes a round trip, unless the lease of a node that is gone has to expire first. It
+// applies even if the new holder set leaves this node out, because a returning node that has not
+// connected to this one yet can cause such a set for a moment.
 func (g *Group) BetweenLeases(now clock.Reading) bool { return now.Mono < g.expectedBy }

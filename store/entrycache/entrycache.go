@@ -31,8 +31,9 @@ const (
 	// itemOverhead is the approximate memory that an item takes in addition to store.Entry.Size, in
 	// bytes: the rest of the Entry struct, a list element and a slot in a map.
 	itemOverhead = 450
-	// maxFilling is the most keys that a commit adds to the cache. A larger commit belongs to a bulk
-	// load or a snapshot, which would evict everything else, and spend a tenth of its time on that.
+	// maxFilling is the most keys that a commit adds to the cache. A larger commit belongs to a
+	// bulk load or a snapshot, which would evict everything else, and spend a tenth of its time on
+	// that.
 	maxFilling = 256
 )
 
