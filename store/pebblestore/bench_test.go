@@ -16,7 +16,9 @@ import (
 
 func Benchmark(b *testing.B) {
 	storetest.Benchmark(b, func(b *testing.B) store.Store {
-		s, err := pebblestore.Open(b.TempDir(), pebblestore.DefaultOptions())
+		opt := pebblestore.DefaultOptions()
+		opt.EntryCacheBytes = 0 // so that reads measure Pebble
+		s, err := pebblestore.Open(b.TempDir(), opt)
 		if err != nil {
 			b.Fatal(err)
 		}
