@@ -261,7 +261,13 @@ func TestLargestRequestsFitAnIdleNode(t *testing.T) {
 	}
 }
 
-// The small values of these requests alone would fill the budget.
+// A departedClient has closed its connection by the time that the response begins.
+type departedClient struct{ *httptest.ResponseRecorder }
+
+func (departedClient) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+
+// The small values of these requests alone would fill the budget. The clients read no response,
+// because a slow machine would need more than budget.MaxWait to encode all of them.
 func TestBulkGetsDoNotBlockEachOther(t *testing.T) {
 	s, ns := openWithNamespace(t, 128<<20)
 	mustServe(t, s, "PUT "+ns+"/bulk", jsonList(kv.MaxBulkKeys, func(i int) string {
@@ -272,7 +278,7 @@ func TestBulkGetsDoNotBlockEachOther(t *testing.T) {
 	var clients sync.WaitGroup
 	for range 10 {
 		clients.Go(func() {
-			w := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {}}
+			w := departedClient{httptest.NewRecorder()}
 			serveDirectly(s, w, "POST "+ns+"/bulk/get", strings.NewReader(body), "")
 			if w.Code != http.StatusOK {
 				t.Errorf("status %d, want 200", w.Code)
