@@ -30,4 +30,7 @@ type Hooks struct {
 	// receiver then gets the sender's own message, so all nodes share one copy of each entry. Every
 	// message is still encoded, which gives its size. A search for bugs must not set this.
 	TrustEncodings bool
+	// SkipReceipts saves the memory for following each write to each machine. Result.Writes is then
+	// empty, and Spread.Redundant is 0.
+	SkipReceipts bool
 }

@@ -288,8 +288,8 @@ func (c *causality) check(s, op uint32) {
 	}
 	isRead := !x.h.ops[op].Kind.IsWrite()
 	if isRead {
-		c.findings[monotonicWrites].Checked++
-		c.findings[writesFollowReads].Checked++
+		x.addCase(&c.findings[monotonicWrites], op)
+		x.addCase(&c.findings[writesFollowReads], op)
 	}
 	if slot >= c.newest[key] || c.row[s] == none {
 		return

@@ -51,14 +51,23 @@ func (r *Report) Tested(p Property) bool {
 
 // untested returns the value of Report.Untested.
 func (x *Index) untested() string {
-	isRead := func(op uint32) bool { return !x.h.ops[op].Kind.IsWrite() && x.inScope(op) }
 	switch {
-	case !slices.ContainsFunc(x.byInvoked, isRead):
+	case !x.hasRead():
 		return "no reads"
 	case len(x.versions) == len(x.h.keys.values): // each key has only the slot for its absence
 		return "no writes"
 	}
 	return ""
+}
+
+// hasRead reports whether the scope has a read that the checks examine.
+func (x *Index) hasRead() bool {
+	for i, op := range x.selected {
+		if !op.Kind.IsWrite() && x.slot[i] != none {
+			return true
+		}
+	}
+	return false
 }
 
 // Finding returns the finding for p, or nil if p is not a known property.

@@ -38,14 +38,14 @@ func (x *Index) ResponseClaims() []Finding {
 				continue
 			}
 			if h.ops[op].Region {
-				region.Checked++
+				x.addCase(&region, op)
 				if expected := newest[h.regionOf[h.ops[op].Node]]; slot < expected {
 					x.addViolation(&region, op, expected, ackedInRegion, nil)
 				}
 			}
 			// The guarantee does not hold if clocks exceed the maximum skew.
 			if h.ops[op].Staleness > 0 && len(x.o.SkewedNodes) == 0 {
-				honest.Checked++
+				x.addCase(&honest, op)
 				by := owed.firstMissed(op)
 				claimed := h.ops[op].Staleness
 				stale := began - x.ackedAt(by)

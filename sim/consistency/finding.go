@@ -93,7 +93,7 @@ func (f *Finding) Holds() bool { return f.Violations == 0 }
 // replaces the %s in reason. If expected is none, reason must not contain a %s. If via is not nil,
 // it returns the operations that link the expected write to op.
 func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via func() []uint32) bool {
-	f.Violations++
+	x.record(f, op, tally{violations: 1})
 	if len(f.Witness) > 0 && x.h.ops[op].Invoked >= x.h.ops[f.Witness[len(f.Witness)-1]].Invoked {
 		return false
 	}

@@ -17,7 +17,7 @@ func (x *Index) ThinAir() Finding {
 		if w == none && x.o.Incomplete {
 			continue
 		}
-		f.Checked++
+		x.addCase(&f, op)
 		switch {
 		case x.versions[slot] == (version{}): // the read found nothing
 		case w == none:
@@ -33,7 +33,7 @@ func (x *Index) ThinAir() Finding {
 		if !x.inScope(d.second) {
 			continue
 		}
-		f.Checked++
+		x.addCase(&f, d.second)
 		x.addViolation(&f, d.second, x.slot[d.first], sharedVersion, nil)
 	}
 	return f
@@ -87,14 +87,14 @@ func (x *Index) Clock() []Finding {
 			raise(held.Node, x.applied[applied[0]], held.Version)
 		}
 
-		monotone.Checked++
+		x.addCase(&monotone, op)
 		newest := seen[w.Node]
 		isFirstAttempt := x.writer[x.slot[op]] == op
 		if newest.slot != none && isFirstAttempt && w.Version.timestamp().Compare(newest.version.timestamp()) <= 0 {
 			x.addViolation(&monotone, op, newest.slot, appliedBefore, nil)
 		}
 		if x.o.MaxOffset > 0 && w.Outcome == OK && !slices.Contains(x.o.SkewedNodes, w.Node) {
-			ahead.Checked++
+			x.addCase(&ahead, op)
 			by := w.Version.Wall - x.o.ClockStart - w.Returned
 			if by > int64(x.o.MaxOffset) && x.addViolation(&ahead, op, none, "that timestamp is ahead of the true time", nil) {
 				ahead.Message += " by " + formatDuration(by)

@@ -23,11 +23,11 @@ func (x *Index) Order() []Finding {
 			if !x.inScope(op) {
 				continue
 			}
-			linear.Checked++
+			x.addCase(&linear, op)
 			slot := x.slot[op]
 			switch {
 			case h.ops[op].Kind.IsWrite():
-				inversion.Checked++
+				x.addCase(&inversion, op)
 				retry := h.ops[op].Invoked > x.began[slot] // it keeps the version of its first attempt
 				if slot < newest && h.ops[op].Outcome == OK && !retry {
 					x.addViolation(&inversion, op, newest, endedBefore, via)

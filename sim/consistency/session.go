@@ -104,15 +104,15 @@ func (g *guarantees) checkOperation(op uint32, seen *lastSeen) {
 	if !x.inScope(op) {
 		return
 	}
-	f[causal].Checked++
+	x.addCase(&f[causal], op)
 	if o := &x.h.ops[op]; o.Bookmark != NoBookmark {
-		f[monotonicBookmarks].Checked++
+		x.addCase(&f[monotonicBookmarks], op)
 		if o.Bookmark == NotCovered && o.Outcome == OK {
 			x.addViolation(&f[monotonicBookmarks], op, none, "the returned bookmark does not cover the client's", nil)
 		}
 	}
 	if x.h.ops[op].Kind.IsWrite() {
-		f[monotonicWrites].Checked++
+		x.addCase(&f[monotonicWrites], op)
 		if slot < seen.wrote {
 			g.addViolation(monotonicWrites, op, seen.wrote, ownWrite, nil)
 		}
@@ -121,8 +121,8 @@ func (g *guarantees) checkOperation(op uint32, seen *lastSeen) {
 		}
 		return
 	}
-	f[readYourWrites].Checked++
-	f[monotonicReads].Checked++
+	x.addCase(&f[readYourWrites], op)
+	x.addCase(&f[monotonicReads], op)
 	if slot < seen.wrote {
 		g.addViolation(readYourWrites, op, seen.wrote, ownWrite, nil)
 	}

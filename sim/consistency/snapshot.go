@@ -23,7 +23,7 @@ func (c *causality) checkSnapshots(ops []uint32) {
 func (c *causality) checkSnapshot(list []uint32) {
 	x := c.x
 	finding := &c.findings[causalSnapshot]
-	finding.Checked++
+	x.addCase(finding, list[0])
 	for _, op := range list {
 		key := x.h.ops[op].Key
 		slot := x.slot[op]

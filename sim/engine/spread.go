@@ -57,6 +57,9 @@ func (sm *spreadMeter) receiptsOf(write int) []receipt {
 
 // countWrite begins to follow a write that a machine has just accepted.
 func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
+	if sm.hooks.SkipReceipts {
+		return
+	}
 	sm.receipts = append(sm.receipts, make([]receipt, sm.cfg.Nodes)...)
 	at := sm.receiptsOf(len(sm.writes))
 	nodes := 1

@@ -11,13 +11,13 @@ import (
 // period selects the writes that were accepted in it, whenever their pushes arrive.
 var pushMetrics = []metric{{
 	name: "residue", label: "Nodes that no push reaches", scale: shares,
-	needs: messages, fields: periodFields, measure: (*Run).residue,
+	needs: receipts, fields: periodFields, measure: (*Run).residue,
 }, {
 	name: "push_time", label: "Time until pushes reach {nodes}", scale: times,
-	needs: messages, fields: "nodes quantile " + periodFields, missing: "never got that far", measure: (*Run).pushTime,
+	needs: receipts, fields: "nodes quantile " + periodFields, missing: "never got that far", measure: (*Run).pushTime,
 }, {
 	name: "push_redundancy", label: "Repeated pushes per useful one", scale: ratios,
-	needs: messages, fields: periodFields, measure: (*Run).pushRedundancy,
+	needs: receipts, fields: periodFields, measure: (*Run).pushRedundancy,
 }}
 
 func (r *Run) pushedWrites(a *Assertion) []sim.PushedWrite {

@@ -89,7 +89,7 @@ var trafficMetrics = []metric{
 	perWrite("data_messages_per_write", "Data messages", ratios, func(t *Total) uint64 { return t.Spread.Messages }),
 	perWrite("wan_crossings_per_write", "WAN crossings", ratios, func(t *Total) uint64 { return t.Spread.WANCrossings }),
 	perWrite("wan_bytes_per_write", "WAN bytes", sizes, wanBytes),
-	perWrite("redundant_per_write", "Redundant deliveries", ratios, func(t *Total) uint64 { return t.Spread.Redundant }),
+	redundantPerWrite(),
 	perWrite("signals_per_write", "Control messages", ratios, func(t *Total) uint64 { return t.Spread.Signals }),
 	{
 		name: alarmTime, label: "Time in which nodes raise the alarm", scale: shares, needs: messages, fields: periodFields,
@@ -104,6 +104,12 @@ func perWrite(name, noun string, s scale, count counter) metric {
 		return consistency.Exactly(int64(r.increase(a, count)*thousand/max(writes, 1)), writes)
 	}
 	return metric{name: name, label: noun + " per write", scale: s, needs: messages, fields: periodFields, measure: measure}
+}
+
+func redundantPerWrite() metric {
+	m := perWrite("redundant_per_write", "Redundant deliveries", ratios, func(t *Total) uint64 { return t.Spread.Redundant })
+	m.needs = receipts
+	return m
 }
 
 // perNodeAndSecond returns the metric that divides a counter by the number of nodes and by the
