@@ -20,9 +20,7 @@ type confirmations struct {
 	// awaitLocal is this node's last write as of the previous round of statuses. The peers in this
 	// region, and the region's tiebreaker, should have confirmed it by now.
 	awaitLocal uint64
-	// awaitAll is the last write whose client is waiting until all members have it.
-	awaitAll uint64
-	// settled is set if all connected peers have confirmed these writes, so none needs to be
+	// settled is set if all connected peers have confirmed the awaited writes, so none needs to be
 	// checked.
 	settled  bool
 	backoffs perPeer[backoff]
@@ -37,23 +35,17 @@ type confirmations struct {
 // BeginOrigin forgets the awaited writes of the previous origin.
 func (c *confirmations) BeginOrigin() {
 	c.awaitLocal = 0
-	c.awaitAll = 0
 	c.settled = false
 }
 
-// Recheck makes the next RequestMissing check all peers, after a change of peers or grantors.
+// Recheck makes the next RequestMissing check all peers, because the peers, the grantors or the
+// awaited writes have changed.
 func (c *confirmations) Recheck() { c.settled = false }
 
 // NoteWrite records that this node has made a write, which no peer has yet.
 func (c *confirmations) NoteWrite() {
 	c.settled = false
 	clear(c.leftComplete)
-}
-
-// AwaitAll records that a client is waiting until all members have this node's write number seq.
-func (c *confirmations) AwaitAll(seq uint64) {
-	c.awaitAll = max(c.awaitAll, seq)
-	c.settled = false
 }
 
 // RemovePeer drops the state of a peer whose connection broke.
@@ -70,7 +62,7 @@ func (c *confirmations) RequestMissing(now time.Duration, tiebreaker store.NodeI
 	if !c.settled {
 		c.settled = c.awaitLocal == c.own.Last()
 		for _, p := range c.peers.All() {
-			want := c.awaitAll
+			want := c.own.AwaitedByAll()
 			if !p.far || p.ID == tiebreaker {
 				want = c.awaitLocal
 			}

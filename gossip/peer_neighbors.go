@@ -55,6 +55,9 @@ func cubeRoot(n int) int {
 	return a
 }
 
+// HasManyRegions reports whether there are too many other regions to have neighbors in all of them.
+func (s *peerSet) HasManyRegions() bool { return len(s.RegionRing()) > maxNeighborRegions }
+
 // chooseNeighbors returns the peers that get regular statuses. All other nodes learn of this node's
 // progress indirectly, through them. The neighbors are:
 //
@@ -73,8 +76,8 @@ func chooseNeighbors(self Peer, cfg *Config, peers *peerSet) []*peer {
 		chosen = ringNeighbors(chosen)
 	}
 	remote := peers.Regions()
-	if ring := peers.RegionRing(); len(ring) > maxNeighborRegions && !cfg.Batches {
-		remote = ringNeighbors(ring)
+	if peers.HasManyRegions() && !cfg.Batches {
+		remote = ringNeighbors(peers.RegionRing())
 	}
 	for _, region := range remote {
 		if region.name == self.Region {

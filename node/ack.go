@@ -68,6 +68,12 @@ type pendingReply struct {
 // pendingReplies has the replies that wait for the region, and those that wait for all members.
 type pendingReplies struct{ region, all []pendingReply }
 
+func (p *pendingReplies) any() bool { return len(p.region)+len(p.all) > 0 }
+
+// confirmationPoll is the longest time between two steps while a write waits. A status that can
+// wait may be the first to confirm it, for example if an answer was lost.
+const confirmationPoll = 50 * time.Millisecond
+
 // nextDue returns the earliest deadline of any reply, or limit if that is earlier.
 func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	for _, list := range [...][]pendingReply{p.region, p.all} {

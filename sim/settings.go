@@ -53,7 +53,6 @@ func (cfg *Config) NodeConfig() node.Config {
 	override(&g.MaxWindow, t.MaxWindow)
 	override(&g.RingSalt, t.RingSalt)
 	override(&g.AlignRounds, t.AlignTimers)
-	override(&g.Lease.AlignTimers, t.AlignTimers)
 	return c
 }
 

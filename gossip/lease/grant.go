@@ -36,6 +36,7 @@ func (g *Group) requestLease() {
 	g.round++
 	g.rounds[g.round%uint64(len(g.rounds))] = g.now
 	m := Message{Step: Request, Round: g.round, GrantorEpoch: g.grantorEpoch, Unreachable: g.unreachable()}
+	m.CanWait = g.lease.Valid(g.now) && g.lease.Until-g.now.Mono > g.patience
 	for _, p := range g.grantors {
 		m.Known = p.grant.received
 		if p == g.own {
@@ -49,7 +50,7 @@ func (g *Group) requestLease() {
 	g.nextRequest = g.now.Mono + g.cfg.Retry
 	noRoom := len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder
 	if g.lease.Valid(g.now) || noRoom {
-		g.nextRequest = g.nextPeriod(g.cfg.Renew)
+		g.nextRequest = g.now.Mono + g.cfg.Renew
 	}
 }
 
@@ -71,7 +72,7 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	// A node that has missed changes of the grantors would count this grant towards the wrong
 	// majority. After {a} has grown to {a, b, c}, it would rely on a alone, and others on b and c.
 	granted := m.GrantorEpoch >= g.grantorEpoch && g.tryGrant(p, m.Holders.ID)
-	reply := Message{Step: Reply, Round: m.Round, Granted: granted, Known: m.Known}
+	reply := Message{Step: Reply, Round: m.Round, Granted: granted, Known: m.Known, CanWait: m.CanWait && granted}
 	if p.id == g.self {
 		reply.Holders = g.hardState.Holders
 		reply.Known = false // counts as an empty vector, since this node cannot be behind itself

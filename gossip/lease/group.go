@@ -37,6 +37,7 @@ type Group struct {
 	lease       Lease         // as of the last TakeMessages
 	expectedBy  time.Duration // the Reading.Mono by which a lease that was given up should be replaced
 	nextRequest time.Duration // the Reading.Mono at which to request a lease again
+	patience    time.Duration // how long a renewal takes if it waits for rounds, or never if it must not
 	out         []Envelope
 
 	nextHolders []store.NodeID // a better holder set than the current one, or nil
@@ -103,6 +104,7 @@ func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, 
 		isHolder:    hardState.Holders.Has(self),
 		now:         now,
 		nextRequest: now.Mono,
+		patience:    never,
 		nextCheck:   now.Mono,
 	}
 	if hardState.Granted.Number > 0 {
@@ -241,12 +243,26 @@ func (g *Group) Tick(now clock.Reading) {
 	}
 }
 
-// nextPeriod returns when periodic work that has just been done is due again.
-func (g *Group) nextPeriod(interval time.Duration) time.Duration {
-	if g.cfg.AlignTimers {
-		return (g.now.Mono + interval).Truncate(interval)
+// BeginRound tells the group that its owner takes a step now, and again within interval, as all
+// other nodes do. The next Tick then does the periodic work that would need a step in between.
+//
+// A region with a grantor elsewhere keeps to Config.Renew, because its requests cross the WAN.
+func (g *Group) BeginRound(now, interval time.Duration) {
+	if g.nextCheck < now+interval {
+		g.nextCheck = now
 	}
-	return g.now.Mono + interval
+	g.patience = never
+	if slices.ContainsFunc(g.grantors, func(p *peer) bool { return !p.inRegion }) {
+		return
+	}
+	if g.nextRequest < now+interval {
+		g.nextRequest = now
+	}
+	// A request waits for the grantor's round, and the reply for this node's. The request of the
+	// round before must not count as silence by then.
+	if 3*interval <= g.cfg.Silence {
+		g.patience = 2 * interval
+	}
 }
 
 // NextTick returns the Reading.Mono at which Tick next has work to do.
@@ -285,5 +301,7 @@ func (g *Group) send(p *peer, m Message) {
 	if p.knownHolders == m.Holders.ID {
 		m.Holders.Nodes = nil
 	}
+	hasNews := !m.Known || len(m.Holders.Nodes)+len(m.Unreachable) > 0
+	m.CanWait = m.CanWait && !hasNews
 	g.out = append(g.out, Envelope{To: p.id, Message: m})
 }

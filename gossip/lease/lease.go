@@ -86,8 +86,8 @@ type Config struct {
 	// Slack is how much longer the grantor honors a grant, counting from its reply. Half of it
 	// allows for differing clock rates, and half for undetected suspensions. The default is 50ms.
 	Slack time.Duration
-	// Renew is the time between requests while the node has a lease, and Retry while it has none.
-	// Renew must be at least Retry. The defaults are 300ms and 50ms.
+	// Renew is the longest time between requests while the node has a lease, and Retry while it has
+	// none. Renew must be at least Retry. The defaults are 300ms and 50ms.
 	Renew, Retry time.Duration
 	// Silence is how long a node may fail to respond, or leave writes unconfirmed, before the
 	// others propose a holder set without it. It must be at least twice Renew and less than Lease.
@@ -100,10 +100,6 @@ type Config struct {
 	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The
 	// default is 128.
 	MaxNodes int
-	// AlignTimers schedules renewals and the periodic check of the holder set at multiples of their
-	// intervals on the monotonic clock, so that they share a wake-up. It never makes them later.
-	// The default is false.
-	AlignTimers bool
 }
 
 // DefaultConfig returns settings with which a region recovers from the failure of a node in little
@@ -166,18 +162,15 @@ type Message struct {
 	// that the requester already has a vector from this grantor for this set.
 	Vector store.VersionVector
 	Known  bool
-}
-
-// IsRoutine reports whether m only renews a lease, or grants that renewal, and has no news of a
-// failure.
-func (m *Message) IsRoutine() bool {
-	return m.Known && len(m.Unreachable) == 0 && (m.Step == Request || m.Granted)
+	// CanWait is set in a renewal that has time and no news, and in the Reply that grants it. The
+	// receiver may keep the message until its next round; see Group.BeginRound.
+	CanWait bool
 }
 
 // Equal reports whether m and other have the same contents.
 func (m *Message) Equal(other *Message) bool {
 	return m.Step == other.Step && m.Round == other.Round && m.GrantorEpoch == other.GrantorEpoch &&
-		m.Granted == other.Granted && m.Known == other.Known &&
+		m.Granted == other.Granted && m.Known == other.Known && m.CanWait == other.CanWait &&
 		m.Holders.ID == other.Holders.ID && slices.Equal(m.Holders.Nodes, other.Holders.Nodes) &&
 		slices.Equal(m.Unreachable, other.Unreachable) && slices.Equal(m.Vector, other.Vector)
 }

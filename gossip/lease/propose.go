@@ -9,7 +9,7 @@ import (
 )
 
 // checksPerSilence is how often a grantor checks the holder set within Config.Silence.
-const checksPerSilence = 4
+const checksPerSilence = 3
 
 // checkHolders works out which nodes should hold leases. If that differs from the current holder
 // set and stays the same for Config.Settle, it proposes the new set. Only grantors that belong to
@@ -36,7 +36,7 @@ func (g *Group) checkHolders() {
 		g.nextHolders = nil
 	}
 
-	g.nextCheck = g.nextPeriod(g.cfg.Silence / checksPerSilence)
+	g.nextCheck = g.now.Mono + g.cfg.Silence/checksPerSilence
 	if g.nextHolders != nil {
 		g.nextCheck = min(g.nextCheck, g.proposeAt)
 	}

@@ -58,15 +58,18 @@ func (c *codec) logBatch(what string, b *gossip.LogBatch) {
 	c.List("entry", &b.Entries, entries, entries, c.entry)
 	c.checkKeys(b.Entries)
 
-	if c.More(b.Kind != gossip.FreshBatch || len(b.Stubs) > 0 || b.IsRumor) {
+	if c.More(b.Kind != gossip.FreshBatch || len(b.Stubs) > 0 || b.IsRumor || b.Unawaited) {
 		c.Number("kind", &b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)
 	}
-	if c.More(len(b.Stubs) > 0 || b.IsRumor) {
+	if c.More(len(b.Stubs) > 0 || b.IsRumor || b.Unawaited) {
 		c.List("stub", &b.Stubs, 0, entries, c.stub)
 	}
-	if c.More(b.IsRumor) {
+	if c.More(b.IsRumor || b.Unawaited) {
 		c.Bool("is rumor", &b.IsRumor)
 		c.Number("tag", &b.Tag, 0, math.MaxUint32)
+	}
+	if c.More(b.Unawaited) {
+		c.Bool("unawaited", &b.Unawaited)
 	}
 }
 

@@ -12,10 +12,13 @@ func (c *codec) lease(what string, m *gossip.LeaseMessage) {
 	c.holderSetID(&m.Holders.ID)
 	c.Uint("round", &m.Round)
 	c.Uint("grantor epoch", &m.GrantorEpoch)
-	if c.More(len(m.Holders.Nodes)+len(m.Unreachable)+len(m.Vector) > 0) {
+	if c.More(m.CanWait || len(m.Holders.Nodes)+len(m.Unreachable)+len(m.Vector) > 0) {
 		c.nodes("holder", &m.Holders.Nodes, MaxHolders)
 		c.nodes("unreachable node", &m.Unreachable, 2*MaxHolders)
 		c.vector("version vector", &m.Vector)
+	}
+	if c.More(m.CanWait) {
+		c.Bool("can wait", &m.CanWait)
 	}
 }
 

@@ -900,9 +900,9 @@ func TestUnknownFields(t *testing.T) {
 		append(raw{msgpcode.FixExt16, 1}, make([]byte, 16)...),
 		raw{msgpcode.Ext8, 2, 1, 0, 0},
 	}
-	rumor := slices.Concat(packedLogBatch, fields{true, 7}) // has every optional field
+	rumor := slices.Concat(packedLogBatch, fields{true, 7, false}) // has every optional field
 	bodies := map[byte]fields{
-		kindHello: packedHello, kindLogBatch: rumor, kindStatus: packedStatus, kindPull: packedPull,
+		kindHello: packedHello, kindLogBatch: rumor, kindStatus: slices.Concat(packedStatus, fields{true}), kindPull: packedPull,
 		kindMark: packedMark, kindEcho: packedEcho, kindCancel: packedCancel, kindFetching: packedFetching,
 		kindMembership: packedMembership,
 	}

@@ -242,6 +242,10 @@ func samples() map[string]gossip.Message {
 	promise.Timestamp = at(8, 0)
 	promise.Tiebreaker = "node-0002"
 
+	unawaited := singleWrite()
+	unawaited.Unawaited = true
+	patient := &gossip.LeaseMessage{Region: "r", Step: lease.Request, Round: 9, Known: true, CanWait: true}
+
 	renewal := leaseReply()
 	renewal.Step = lease.Request
 	renewal.Holders.Nodes = nil
@@ -286,6 +290,9 @@ func samples() map[string]gossip.Message {
 		"status-lead":               &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), LeadEnd: int64(at(7200, 0).Wall)}},
 		"lease-reply":               leaseReply(),
 		"lease-request":             renewal,
+		"lease-can-wait":            patient,
+		"status-can-wait":           &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0)}, CanWait: true},
+		"batch-unawaited":           unawaited,
 		"membership-grants-expired": promise,
 		"status-tag":                &gossip.Status{Vector: vectorOf(1), Tag: lease.Tag{Granted: leaseReply().Holders.ID, GrantorEpoch: 8}},
 		"batch-put":                 singleWrite(),

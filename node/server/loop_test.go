@@ -40,6 +40,7 @@ type fakeNode struct {
 	accepted int
 	steps    [][]node.Write  // the writes of each step
 	others   []string        // descriptions of all inputs other than writes
+	waited   []time.Duration // for each message, the time from its arrival to its step
 	ticks    []time.Duration // the times of the steps that the node asked for
 	next     time.Duration   // when it wants the next one
 	held     []node.Reply    // the replies that are delayed
@@ -59,6 +60,7 @@ func (f *fakeNode) Step(now clock.Reading, inputs []node.Input) (node.Output, er
 			f.others = append(f.others, fmt.Sprint(in.Tickets, " abandoned"))
 		case node.Received:
 			f.others = append(f.others, fmt.Sprintf("%s: %T", in.From, in.Message))
+			f.waited = append(f.waited, now.Mono-cmp.Or(in.At, now).Mono)
 		case node.PeerUp:
 			f.others = append(f.others, fmt.Sprintf("%s up", in.Peer.ID))
 		case node.PeerDown:
@@ -151,6 +153,22 @@ func start(t *testing.T, l *loop) {
 
 func put(name string, size int) node.Write {
 	return node.Write{Key: store.Key{Namespace: "ns", Name: name}, Value: make([]byte, size)}
+}
+
+func TestLoopKeepsMessagesThatCanWait(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := &fakeNode{}
+		l := newTestLoop(t, f)
+		start(t, l)
+		time.Sleep(time.Second)
+		l.receive("a", &gossip.Status{CanWait: true}, 1)
+		time.Sleep(70 * time.Millisecond)
+		l.receive("b", &gossip.Status{}, 1)
+		synctest.Wait()
+		if want := []time.Duration{70 * time.Millisecond, 0}; len(f.steps) != 1 || !slices.Equal(f.waited, want) {
+			t.Errorf("the messages take %d steps after waiting for %v, want one step after %v", len(f.steps), f.waited, want)
+		}
+	})
 }
 
 func TestLoopWritesShareAStep(t *testing.T) {

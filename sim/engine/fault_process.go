@@ -77,6 +77,7 @@ func (p *processFaults) pause(m *machine, f *sim.Fault) {
 
 func (p *processFaults) resume(m *machine, f *sim.Fault) {
 	m.power.resume()
+	m.mailbox.disturb(p.now)
 	if m.running() && m.step.syncedWhilePaused {
 		m.setSyncedWhilePaused(false)
 		p.steps.finishStep(m)

@@ -106,14 +106,26 @@ func (ls *links) transmit(o *outgoing, queued time.Duration) {
 		sent.corrupted = true
 	}
 	for _, after := range delays[:delivery.copies] {
+		ls.expect(l, letter{at: ls.now + after, sender: l.from, disks: ls.fleet.disksOf(l.from, l.to), packet: sent}, o.content)
+	}
+}
+
+// expect arranges the arrival of a message, whose content has the hash id.
+func (ls *links) expect(l link, message letter, id uint64) {
+	canWait := gossip.CanWait(message.packet.message)
+	if canWait {
+		ls.fleet.machines[l.to].post(message)
+	}
+	if !canWait || ls.hooks.Trace != nil {
 		ls.schedule(event{
-			at:      ls.now + after,
-			kind:    sim.Arrived,
-			machine: l.to,
-			other:   l.from,
-			disks:   ls.fleet.disksOf(l.from, l.to),
-			id:      o.content,
-			packet:  sent,
+			at:        message.at,
+			kind:      sim.Arrived,
+			traceOnly: canWait,
+			machine:   l.to,
+			other:     l.from,
+			disks:     message.disks,
+			id:        id,
+			packet:    message.packet,
 		})
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/sim"
-	"hearsay/store"
 )
 
 // attach makes n the node of m. The random choices for this start are derived from cause.
 func (m *machine) attach(n *node.Node, cfg node.Config, cause uint64) {
+	m.collectLetters() // and lose them
 	m.node = n
 	m.nodeConfig = cfg
 	m.uploads = newUploads(m.rand("life", uint64(m.index), cause))
@@ -43,19 +43,46 @@ func (m *machine) halt(f *sim.Fault) (unanswered []*pendingWrite) {
 	return unanswered
 }
 
-// deliver gives an input to m. The input is lost if the machine is off or its inbox is full.
+// deliver gives an input to m, and starts a step.
 func (m *machine) deliver(in input) {
+	m.collectLetters()
+	if m.accept(&in) {
+		m.startStep()
+	}
+}
+
+// accept puts an input into the inbox. It reports false if the input is lost, because the machine
+// is off or its inbox is full.
+func (m *machine) accept(in *input) bool {
 	switch {
 	case m.node == nil:
 		if in.kind == sim.Arrived {
 			m.stats.LostAtDownNode++
 		}
-	case !m.inbox.add(&in):
+	case !m.inbox.add(in):
 		m.stats.LostAtFullInbox++
 	default:
 		m.checkInbox()
-		m.startStep()
+		return true
 	}
+	return false
+}
+
+// post sends a letter on its way to m.
+func (m *machine) post(l letter) {
+	if !m.running() {
+		m.collectLetters() // no step does, and the limits of the inbox must apply
+	}
+	m.mailbox.add(l)
+}
+
+// collectLetters moves the letters that have arrived to the inbox.
+func (m *machine) collectLetters() {
+	m.mailbox.take(m.now, func(l *letter) {
+		if in, ok := m.letters.inputOf(m.index, l); ok {
+			m.accept(&in)
+		}
+	})
 }
 
 // checkInbox reports a violation if the inbox of m exceeds its limits by more than one PeerUp or
@@ -93,6 +120,7 @@ func (m *machine) startStep() {
 	m.step.open = true
 	now := m.Clock()
 	m.observer.StepBegan(m, now, m.inbox.len() == 0)
+	m.collectLetters()
 
 	m.feed(node.DiskSpace{Full: m.diskFaults.reportFull()})
 	if m.step.flush {
@@ -126,8 +154,12 @@ func (m *machine) startStep() {
 func (m *machine) feed(in node.Input) { m.step.inputs = append(m.step.inputs, in) }
 
 // feedMessage is like feed, but allocates nothing for the most frequent input.
-func (m *machine) feedMessage(from store.NodeID, message gossip.Message) {
-	m.step.received = append(m.step.received, node.Received{From: from, Message: message})
+func (m *machine) feedMessage(in *input, message gossip.Message) {
+	received := node.Received{From: in.from, Message: message}
+	if in.arrived > 0 {
+		received.At = m.mailbox.stamp(&m.clocks, in.arrived)
+	}
+	m.step.received = append(m.step.received, received)
 	m.feed(&m.step.received[len(m.step.received)-1])
 }
 

@@ -12,15 +12,17 @@ type event struct {
 	seed  uint64 // the noise seed at the time when the event was scheduled
 	drawn uint64 // the result of tiebreak, or 0 if no tie has needed it yet
 	// order is the order of insertion, which breaks a tie that tiebreak leaves.
-	order   uint64
-	kind    sim.Kind
-	phase   sim.Phase // of a request or a response for a quorum
-	machine int
-	other   int      // the peer, the sender, or the session
-	disks   diskPair // for a message: the disks that its sender and receiver had when it was sent
-	id      uint64   // depends on kind: a message's hash, a fault's ID, an operation's ordinal or machine.boots
-	packet  packet   // a message
-	fault   int      // the index of the fault that begins or ends
+	order uint64
+	kind  sim.Kind
+	phase sim.Phase // of a request or a response for a quorum
+	// traceOnly marks the arrival of a letter. A trace shows it, but it does not affect the run.
+	traceOnly bool
+	machine   int
+	other     int      // the peer, the sender, or the session
+	disks     diskPair // for a message: the disks that its sender and receiver had when it was sent
+	id        uint64   // depends on kind: a message's hash, a fault's ID, an operation's ordinal or machine.boots
+	packet    packet   // a message
+	fault     int      // the index of the fault that begins or ends
 }
 
 // identity distinguishes e from other events of the same kind on the same machine. It does not

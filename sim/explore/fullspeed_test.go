@@ -149,7 +149,7 @@ func fullSpeedScenario(t *testing.T, seed uint64) string {
 	}
 	expect("propagation", layout.Latency+localTime)
 	expect("latency", localTime)
-	expect("furthest_behind", layout.ProgressDelay(cfg.StatusInterval))
+	expect("furthest_behind", layout.ProgressDelay(cfg.StatusInterval)+cfg.StatusInterval) // a status waits for a step
 	return text.String()
 }
 

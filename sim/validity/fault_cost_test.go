@@ -234,9 +234,7 @@ func (s strength) limit(plain faultCost) faultCost {
 // beyondLimit lists the cases that exceed their limits, with a ceiling of about one and a half
 // times their measured cost. README.md gives the reasons.
 var beyondLimit = map[string]faultCost{
-	"high net.delay, by: 1s, jitter: 50%":  {median: 2, slowest: 14},
 	"high net.delay, by: 1s, jitter: 100%": {median: 3, slowest: 22},
-	"high net.reorder, p: 25%, window: 3s": {median: 5, slowest: 27},
 	"low net.loss, p: 50%":                 {median: 6.5, slowest: 18},
 	"low net.reorder, p: 25%, window: 1s":  {median: 0.6, slowest: 1.5},
 	"low net.reorder, p: 25%, window: 3s":  {median: 2.5, slowest: 4.5},

@@ -55,7 +55,7 @@ type stream struct {
 type item struct {
 	frame   []byte
 	arrival wan.Arrival // earliest arrival allowed by the emulated network
-	routine bool        // see isRoutine
+	canWait bool        // see gossip.CanWait
 }
 
 // run sends queued messages until the stream breaks, and returns the cause.
@@ -106,13 +106,13 @@ func (s *stream) pack(frame []byte) []byte {
 
 // push queues frame, or returns false if the queue is full. An empty queue accepts a frame of any
 // size.
-func (s *stream) push(frame []byte, routine bool) bool {
+func (s *stream) push(frame []byte, canWait bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.queued > 0 && s.queued+len(frame) > s.limit {
 		return false
 	}
-	s.items = append(s.items, item{frame: frame, arrival: s.path.send(len(frame)), routine: routine})
+	s.items = append(s.items, item{frame: frame, arrival: s.path.send(len(frame)), canWait: canWait})
 	s.queued += len(frame)
 	signal(s.wake)
 	return true

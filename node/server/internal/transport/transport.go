@@ -270,7 +270,7 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 			continue
 		}
 
-		queued := s.push(frame, isRoutine(e.Message))
+		queued := s.push(frame, gossip.CanWait(e.Message))
 		_, isStatus := e.Message.(*gossip.Status)
 		switch {
 		case queued:

@@ -3,8 +3,6 @@ package transport
 import (
 	"slices"
 	"time"
-
-	"hearsay/gossip"
 )
 
 // An idle node spends more processor time on waking up than on its work. Timers that need not be
@@ -20,7 +18,7 @@ func roundUp(d, step time.Duration) time.Duration {
 }
 
 // wakeStep is the distance between two round times. It is the most that the emulated network adds
-// to the delay of a routine message.
+// to the delay of a message that can wait; see gossip.CanWait.
 const wakeStep = 50 * time.Millisecond
 
 // awaitRoundTime waits for up to wakeStep. memberlist starts its tickers when it is created, so
@@ -32,27 +30,15 @@ func (t *Transport) awaitRoundTime() {
 	}
 }
 
-// isRoutine reports whether m is one of the periodic messages that make up the traffic of an idle
-// cluster: a regular status, or the renewal of a lease.
-func isRoutine(m gossip.Message) bool {
-	switch m := m.(type) {
-	case *gossip.Status:
-		return m.IsRoutine()
-	case *gossip.LeaseMessage:
-		return m.Message.IsRoutine()
-	}
-	return false
-}
-
 // awaitFirst waits until the emulated network delivers the first of items, which the writer has
-// taken from the queue. As long as the stream has only routine messages, it waits until the next
+// taken from the queue. As long as all messages of the stream can wait, it waits until the next
 // round time after that. Any other message ends this extra wait, so its own delay stays exact.
 func (s *stream) awaitFirst(items []item) error {
 	arrival := items[0].arrival
-	if allRoutine(items) {
+	if allCanWait(items) {
 		timer := time.NewTimer(roundUp(arrival.Path-time.Since(arrival.Sent), wakeStep))
 		defer timer.Stop()
-		for waiting := true; waiting && s.onlyRoutineQueued(); {
+		for waiting := true; waiting && s.queueCanWait(); {
 			select {
 			case <-s.wake: // the writer looks at the queue again after these items
 			case <-timer.C:
@@ -65,12 +51,12 @@ func (s *stream) awaitFirst(items []item) error {
 	return s.path.await(s.ctx, arrival)
 }
 
-func (s *stream) onlyRoutineQueued() bool {
+func (s *stream) queueCanWait() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return allRoutine(s.items)
+	return allCanWait(s.items)
 }
 
-func allRoutine(items []item) bool {
-	return !slices.ContainsFunc(items, func(it item) bool { return !it.routine })
+func allCanWait(items []item) bool {
+	return !slices.ContainsFunc(items, func(it item) bool { return !it.canWait })
 }

@@ -5,33 +5,9 @@ import (
 	"time"
 
 	"hearsay/gossip"
-	"hearsay/gossip/lease"
 	"hearsay/node/testsupport/bubble"
 	"hearsay/node/wan"
-	"hearsay/store"
 )
-
-// A grantor learns of a failure from the renewals of the other nodes, so a delay of those would
-// slow down failure detection.
-func TestOnlyAnUneventfulRenewalIsRoutine(t *testing.T) {
-	failed := []store.NodeID{"b"}
-	for _, tt := range []struct {
-		name    string
-		message lease.Message
-		want    bool
-	}{
-		{"a renewal", lease.Message{Step: lease.Request, Known: true}, true},
-		{"its grant", lease.Message{Step: lease.Reply, Known: true, Granted: true}, true},
-		{"a first request", lease.Message{Step: lease.Request}, false},
-		{"a refusal", lease.Message{Step: lease.Reply, Known: true}, false},
-		{"a renewal that reports a failure", lease.Message{Step: lease.Request, Known: true, Unreachable: failed}, false},
-		{"a grant that reports a failure", lease.Message{Step: lease.Reply, Known: true, Granted: true, Unreachable: failed}, false},
-	} {
-		if got := isRoutine(&gossip.LeaseMessage{Message: tt.message}); got != tt.want {
-			t.Errorf("isRoutine(%s) = %v, want %v", tt.name, got, tt.want)
-		}
-	}
-}
 
 func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 	const delay = 7 * time.Millisecond
@@ -53,7 +29,7 @@ func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 			start := time.Now()
 			var items []item
 			for _, routine := range tt.routine {
-				items = append(items, item{arrival: wan.Arrival{Sent: start, Path: delay}, routine: routine})
+				items = append(items, item{arrival: wan.Arrival{Sent: start, Path: delay}, canWait: routine})
 			}
 			if tt.urgentAt > 0 {
 				time.AfterFunc(tt.urgentAt, func() { s.push(nil, false) })
@@ -68,11 +44,8 @@ func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 // The window would mistake any delay of these messages for a queue.
 func TestMarksAndEchoesAreNeverDelayed(t *testing.T) {
 	for _, m := range []gossip.Message{&gossip.Mark{}, &gossip.Mark{Bulk: true}, &gossip.Mark{Patience: time.Second}, &gossip.Echo{}} {
-		if isRoutine(m) {
-			t.Errorf("the sender may delay %#v", m)
-		}
-		if gossip.Deferrable(m) {
-			t.Errorf("the receiver may defer %#v", m)
+		if gossip.CanWait(m) {
+			t.Errorf("%#v may be delayed", m)
 		}
 	}
 }
