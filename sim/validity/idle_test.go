@@ -35,10 +35,9 @@ func isKind(kind sim.Kind) func(sim.Step) bool {
 
 const idle = threeRegions + "time: {formed: true, run: 30s}\nworkload: {sessions: 0}\n"
 
-// Five steps are rounds, and the membership has a timer of its own.
 func TestIdleNodeTakesAboutOneStepInEachRound(t *testing.T) {
-	if steps := countSteps(t, idle, isKind(sim.Synced)); steps > 6.5 {
-		t.Errorf("an idle node takes %.1f steps a second, want about 6", steps)
+	if steps := countSteps(t, idle, isKind(sim.Synced)); steps > 5.2 {
+		t.Errorf("an idle node takes %.1f steps a second, want about 5", steps)
 	}
 }
 
