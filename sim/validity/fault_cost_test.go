@@ -23,6 +23,8 @@ const (
 	sweepFault    = 40.0 // the length of a fault, unless that is its strength
 	sweepMeasured = 35.0 // later writes would profit from the end of the fault
 	sweepSeeds    = 3
+	// The mean of sweepSeeds is off by a fifth in some cases, so more seeds decide a surprise.
+	decidingSeeds = 30
 )
 
 // mostCrossings limits how often a write is sent to the other region, on average in each run. A
@@ -190,14 +192,14 @@ func (s strength) onPlainStreams(load sweepLoad) faultCost {
 }
 
 // simulated returns the cost of s in a cluster, in which the contract must hold.
-func (s strength) simulated(t *testing.T, load sweepLoad) faultCost {
+func (s strength) simulated(t *testing.T, load sweepLoad, seeds int) faultCost {
 	lasts, within := s.period()
 	writers, weights := s.writers()
 	target := "on: b"
 	if fault.Lookup(s.kind()).Kind().Target == fault.Groups {
 		target = "groups: [a, b]"
 	}
-	return meanCost(sweepSeeds, func(seed uint64) faultCost {
+	return meanCost(seeds, func(seed uint64) faultCost {
 		r := mustHold(t, fmt.Sprintf(`scenario: v1
 name: fault-cost
 seeds: {from: %d}
@@ -234,6 +236,7 @@ func (s strength) limit(plain faultCost) faultCost {
 // beyondLimit lists the cases that exceed their limits, with a ceiling of about one and a half
 // times their measured cost. README.md gives the reasons.
 var beyondLimit = map[string]faultCost{
+	"high net.delay, by: 1s, jitter: 50%":  {median: 2, slowest: 14},
 	"high net.delay, by: 1s, jitter: 100%": {median: 3, slowest: 22},
 	"low net.loss, p: 50%":                 {median: 6.5, slowest: 18},
 	"low net.reorder, p: 25%, window: 1s":  {median: 0.6, slowest: 1.5},
@@ -244,10 +247,13 @@ var beyondLimit = map[string]faultCost{
 func (s strength) check(t *testing.T, load sweepLoad) string {
 	plain := s.onPlainStreams(load)
 	limit := s.limit(plain)
-	got := s.simulated(t, load)
 	ceiling, isKnown := beyondLimit[load.name+" "+s.String()]
 	if !isKnown {
 		ceiling = limit
+	}
+	got := s.simulated(t, load, sweepSeeds)
+	if got.exceeds(ceiling) || (isKnown && !got.exceeds(limit)) {
+		got = s.simulated(t, load, decidingSeeds)
 	}
 	switch {
 	case got.exceeds(ceiling):

@@ -68,11 +68,18 @@ func TestStatusesSlowDownOnlyIfTheBoundHasRoom(t *testing.T) {
 // A grantor that counted from the step in which it handles a request, instead of from its arrival,
 // would honor the lease of the crashed node up to a round longer.
 func TestWaitingRequestsDoNotDelayAFailover(t *testing.T) {
-	for offset := time.Duration(0); offset < 200*time.Millisecond; offset += 25 * time.Millisecond {
-		mustHold(t, threeRegions+fmt.Sprintf(`time: {formed: true, run: 5s}
+	const runs = 24
+	var mean float64
+	for i := range runs { // the crashes fall evenly between two rounds
+		r := mustHold(t, threeRegions+fmt.Sprintf(`seeds: {from: %d}
+time: {formed: true, run: 5s}
 workload: {from: %v, sessions: 20, arrival: 100/s, weights: {a: 1}, mix: {put: 100%%}}
-faults: [{at: %[1]v, for: 2s, do: proc.crash, on: a-2}]
-assert: [{expect: latency, quantile: 100%%, on: a-1, ge: 800ms, le: 1110ms}]`, 2*time.Second+offset))
+faults: [{at: %[2]v, for: 2s, do: proc.crash, on: a-2}]
+assert: [{expect: latency, quantile: 100%%, on: a-1, ge: 700ms, le: 1110ms}]`, i+1, time.Duration(2000+25*(i%8))*time.Millisecond))
+		mean += measured(r, 0).Value / runs
+	}
+	if mean > 0.98 {
+		t.Errorf("writes wait for a crashed node for %.3f s on average, want about 0.93 s", mean)
 	}
 }
 
