@@ -122,6 +122,8 @@ func TestMistakes(t *testing.T) {
 		{"name: the-exam-room", "name: lessons", "name: lessons", "already in use"},
 		{", at: [43.7, -79.4]", "", "toronto", "has no place on the map"},
 		{"id: toronto,", "id: toronto, nodes: 49,", "regions:", "has 51 nodes, want at most 50"},
+		{run, run + "\nworkload: {arrival: 1/s}", "workload:", "cannot reach the browser"},
+		{"do: get", "do: get, if: ok", "steps:", "a lesson shows every step once"},
 		{run, "time: {run: 121s}", "time:", "want at most 2m0s"},
 		{run, run + "\nstore: {status_interval: 3s}", "time:", "the nodes need 6s to find each other"},
 		{run, "time: {run: 2m}\nstore: {status_interval: 1ms}", "id: eventual", "too much for a browser"},

@@ -186,7 +186,7 @@ func (r *Report) Summarize() *Summary {
 		Runs:         t.runs,
 		Failed:       t.failed,
 		Digest:       t.digest,
-		Variants:     t.variants,
+		Variants:     t.describedVariants(),
 		Metrics:      t.metrics.estimates(t.variants),
 		Others:       t.others.estimates(t.variants),
 		OverTime:     t.overTime.estimates(t.variants),
@@ -254,6 +254,18 @@ func (r *Report) Summarize() *Summary {
 	}
 	r.Summary = s
 	return s
+}
+
+// describedVariants returns the variants, each of whose transcripts says if it is one of several.
+func (t *tally) describedVariants() []Variant {
+	all := slices.Clone(t.variants)
+	for i, v := range all {
+		if v.Transcript != nil && v.Runs > 1 {
+			const note = "These are the steps of the first of %d seeds. To count a result in all seeds, give its step an outcome."
+			all[i].Transcript = append(slices.Clone(v.Transcript), fmt.Sprintf(note, v.Runs))
+		}
+	}
+	return all
 }
 
 // untestedVariants finds the variants in which no seed could have failed some assertion. It returns

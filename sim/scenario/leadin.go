@@ -10,19 +10,18 @@ import (
 
 // A profile hides nothing at first, because its caches are empty and no write is recent. A run of
 // the default length therefore has a lead-in: its warmup is longer, and its generated clients begin
-// that much before the end of the warmup. No metric counts those requests.
+// that much before the end of the warmup. No metric counts those requests. A run of any length has
+// a lead-in for a lag that its seed draws; see lag.go.
 
 // neededLeadIn returns the length of the lead-in. All variants get the same one, so that their
 // seeds send the same requests.
 func (f *File) neededLeadIn() (needed time.Duration) {
-	if f.spec.Time.Run != nil {
-		return 0
-	}
 	for _, v := range f.declared {
 		r := previewReader(v, f.declared)
 		s := r.selectWorkloads(&f.spec)
+		needed = max(needed, r.neededByLags(s))
 		for _, n := range r.generatedWorkloads(s) {
-			if yamlfile.Lookup(n, "from") == nil && yamlfile.Lookup(n, "until") == nil {
+			if s.Time.Run == nil && yamlfile.Lookup(n, "from") == nil && yamlfile.Lookup(n, "until") == nil {
 				needed = max(needed, min(r.cachedFor(s, n)+r.withheldFor(s, n), r.steadyLimit(s)))
 			}
 		}

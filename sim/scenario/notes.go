@@ -21,8 +21,7 @@ import (
 
 // readsCaches reports whether w may have gets that the caches of workers-kv answer.
 func readsCaches(cfg *sim.Config, w *sim.Workload) bool {
-	gets := w.Mix.Get > 0 || w.Counter || w.Replay != nil
-	return cfg.Profile == profile.WorkersKV && gets && w.Sessions > 0 && !w.Bookmark && !w.Preload
+	return cfg.Profile == profile.WorkersKV && w.Sessions > 0 && !w.Bookmark && w.Makes(consistency.Get)
 }
 
 // cacheNotes says so if the caches of workers-kv were filling up for more than half of the time in
@@ -31,26 +30,34 @@ func (r *Run) cacheNotes() []string {
 	cfg := &r.Result.Config
 	var ttl, end time.Duration
 	begin := cfg.For
+	remedy := "raise time.run"
 	for _, w := range cfg.Workloads {
-		if readsCaches(cfg, &w) {
-			ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
-			begin = min(begin, w.Begin)
+		if !readsCaches(cfg, &w) || w.NewKeys { // no cache has a new key, however long the run is
+			continue
+		}
+		ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
+		begin = min(begin, w.Begin)
+		if w.Replay == nil {
 			end = max(end, min(cmp.Or(w.End, cfg.For), cfg.For))
+		}
+		for _, rows := range w.Replay {
+			end = max(end, w.Begin+rows[len(rows)-1].At)
+			remedy = "replay a longer log"
 		}
 	}
 	if ttl == 0 || end-begin >= 2*ttl {
 		return nil
 	}
-	if _, asked := r.answered(consistency.Get.String()); asked == 0 { // a log may have only writes
+	if _, asked := r.answered(consistency.Get.String()); asked == 0 {
 		return nil
 	}
 	return []string{fmt.Sprintf("caches begin empty and keep a value for %s, so this run understates how often and how far reads are stale: "+
-		"raise time.run, so that clients read for at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
+		"%s, so that clients read for at least %s", fault.FormatDuration(ttl), remedy, fault.FormatDuration(2*ttl))}
 }
 
 // measuresFreshness reports whether a measures how soon readers get the writes.
 func measuresFreshness(a Assertion) bool {
-	return a.Verb == Measure && slices.Contains([]string{propagation, "stale_reads", "staleness", visibility}, a.Subject)
+	return a.Verb == Measure && (a.Outcome != "" || slices.Contains([]string{propagation, "stale_reads", "staleness", visibility}, a.Subject))
 }
 
 // shortRunNotes says so if the file measures stale reads, and its own time.run is less than twice
@@ -59,9 +66,9 @@ func (r *Run) shortRunNotes() []string {
 	c := r.Case
 	measuresStaleReads := func(a Assertion) bool {
 		begins, _ := a.period()
-		return measuresFreshness(a) && a.Subject != propagation && begins < c.Config.Warmup+c.hiddenFor
+		return measuresFreshness(a) && a.Subject != propagation && a.Outcome == "" && begins < c.Config.Warmup+c.hiddenFor
 	}
-	if c.defaultLength || c.Config.Script != nil || c.Config.For-c.Config.Warmup >= 2*c.hiddenFor || !slices.ContainsFunc(c.Asserts, measuresStaleReads) {
+	if c.defaultLength || c.Config.IsScripted() || c.Config.For-c.Config.Warmup >= 2*c.hiddenFor || !slices.ContainsFunc(c.Asserts, measuresStaleReads) {
 		return nil
 	}
 	return []string{"a run begins with no write on its way, and this one is short for the time that its writes take, " +
@@ -219,7 +226,7 @@ type FailedWrites struct {
 // FailedWrites returns the failed writes of r.
 func (r *Run) FailedWrites() FailedWrites {
 	all := r.failedWrites("")
-	if all.Failed == 0 || r.Case.Config.Script != nil || r.Case.Scenario == "" {
+	if all.Failed == 0 || r.Case.Config.IsScripted() || r.Case.Scenario == "" {
 		return all // a transcript shows them, and a random run asks no question
 	}
 	all.Unseen = all.Failed
@@ -238,7 +245,7 @@ func (r *Run) FailedWrites() FailedWrites {
 // increment counters, a failed read counts too, because the write that it prepares is never sent.
 func (r *Run) failedWrites(kind string) (w FailedWrites) {
 	workloads := r.Case.Config.Workloads
-	onlyCounters := workloads != nil && !slices.ContainsFunc(workloads, func(w sim.Workload) bool { return !w.Counter })
+	onlyCounters := workloads != nil && !slices.ContainsFunc(workloads, func(w sim.Workload) bool { return !w.Increments() })
 	counts := func(k consistency.Kind) bool {
 		return (k.IsWrite() || onlyCounters) && (kind == "" || k.String() == kind)
 	}
@@ -269,7 +276,7 @@ const (
 // sessions are not always the remedy, because each of them then has less of a past for its bookmark
 // to name.
 func (r *Run) queueNotes() []string {
-	if r.Case.Config.Script != nil {
+	if r.Case.Config.IsScripted() {
 		return nil
 	}
 	if !r.oftenQueued() && !slices.ContainsFunc(r.Case.Asserts, r.measuresQueues) {

@@ -54,9 +54,8 @@ func TestScriptMistakes(t *testing.T) {
 		{"node: a-1", "node: a-2", "a-1"},
 		{"do: put", "do: putt", "script.steps[0].do"},
 		{"who: Ann, ", "", "who"},
-		{"script:", "workload: {sessions: 1}\nscript:", "both script and workload"},
 		{", when: {power: fails}", "", "never uses"},
-		{"steps:\n", "steps:\n" + strings.Repeat("    - {at: 0s, who: A, do: get, key: k}\n", 998), "has 1001 steps"},
+		{"steps:\n", "steps:\n" + strings.Repeat("    - {at: 0s, who: A, do: get, key: k}\n", 998), "more than 1000 steps"},
 	} {
 		_, err := Parse([]byte(strings.Replace(scripted, tt.old, tt.replacement, 1)))
 		if err == nil || !strings.Contains(err.Error(), tt.want) {

@@ -104,6 +104,10 @@ workload: { {{.Clients}}, arrival: {rate: 90/s}, keys: {count: 10}}`,
 workload: { {{.Clients}}, arrival: {rate: 30/s}, keys: {count: 20}, counter: true}
 faults: [{at: {{.At 5}}, for: 10s, do: net.isolate, on: {{.Asia}} }]`,
 
+	"flows in a partition": `workload: { {{.Clients}}, arrival: {rate: 30/s}, keys: {count: 400},
+  steps: [{do: get}, {if: not_found, do: put, outcome: {ok: Registered}}]}
+faults: [{at: {{.At 5}}, for: 10s, do: net.isolate, on: {{.Asia}} }]`,
+
 	"a backlog": `network: {bandwidth: {inter_region: 800Kbit}}
 workload: { {{.Clients}}, weights: { {{.Europe}}: 1}, arrival: {rate: 10/s}, keys: {count: 100000}, values: {bytes: 8kB}, mix: {put: 100%}}
 faults: [{at: {{.At 5}}, for: 15s, do: net.isolate, on: {{.Europe}} }]`,
@@ -239,6 +243,11 @@ func measureAll(t *testing.T, experiment string, w wording) map[quantity]seedVal
 		switch {
 		case metric == "lost_updates" && !strings.Contains(experiment, "counter"):
 			continue // other clients write a key that they have read only by chance
+		case metric == "flows", metric == "duplicates", metric == "time_until":
+			if !strings.Contains(experiment, "outcome") {
+				continue
+			}
+			fields = ", outcome: Registered"
 		case metric == "t_visibility":
 			fields = ", at: [50ms, 1s]"
 		case metric == "latency", metric == "staleness", metric == "propagation", metric == "push_time":

@@ -162,6 +162,18 @@ workload: {sessions: 1, weights: {b: 1}, arrival: {think: exp(200ms)}, keys: 1, 
 		predict("latency, kind: put, quantile: 50%", "2d + s", 2*delay+syncTime, 0.001),
 	},
 }, {
+	name: "Flows in a partition", faulty: true,
+	scenario: split + `workload:
+  - arrival: 20/s
+    steps: [{do: put}, {after: 1s, node: other_region, do: get, retry: not_found, tries: 40, outcome: {found: F, not_found: G}}]
+  - {from: 100s, until: 300s, arrival: 20/s, keys: 4000, steps: [{do: get}, {if: not_found, do: put, outcome: {ok: R}}]}`,
+	predictions: []prediction{
+		predict("flows, outcome: G", "160 s / 360 s", 160.0/360, 0.04),
+		predict("time_until, outcome: F, within: 90s, quantile: 99%", "1 s", 1, 0.001),
+		predict("time_until, outcome: F, after: 270s, within: 10s, quantile: 50%", "25 s + r + 0.5 s", 27.5, 0.05),
+		predict("duplicates, outcome: R", "(1 − exp(−1/2)) / 2", (1-math.Exp(-0.5))/2, 0.08),
+	},
+}, {
 	name: "Cache TTLs",
 	scenario: `scenario: v1
 name: validity

@@ -27,8 +27,11 @@ const (
 
 // A Log is the content of a file.
 type Log struct {
-	// The times of Rows count from the first one, and their regions are indexes of Regions.
-	Rows    []sim.Row
+	// Rows are in the order of their times, which count from the first one. Their regions are
+	// indexes of Regions.
+	Rows []sim.Row
+	// Start is the time of the first row, as the file has it.
+	Start   time.Duration
 	Regions []Region
 	// Clients has the number of the client of each row, or Anonymous. The numbers are those below
 	// NamedClients.
@@ -52,6 +55,10 @@ type Region struct {
 // Length returns the time of the last row.
 func (l *Log) Length() time.Duration { return l.Rows[len(l.Rows)-1].At }
 
+// IsDated reports whether Start is a date or a Unix time, which is assumed from 1973 on. The times
+// of other logs count from an unknown moment.
+func (l *Log) IsDated() bool { return l.Start >= 100_000_000*time.Second }
+
 // The columns, as indexes of columnNames. The last two are optional.
 const (
 	timeColumn = iota
@@ -68,11 +75,12 @@ var columnNames = []string{"time", "region", "op", "key", "size", "client"}
 type parser struct {
 	log     Log
 	rows    *table.Reader
-	columns []int         // the position in the file of each of columnNames
-	start   time.Duration // the time of the first row
+	columns []int // the position in the file of each of columnNames
 	keys    map[string]string
 	regions map[string]int16
 	clients map[string]int32
+
+	earliest, latest time.Duration // of the rows so far
 }
 
 // Parse reads a log. An error begins with the number of its line.
@@ -100,7 +108,8 @@ func Parse(from io.Reader) (*Log, error) {
 	if log.Rows == nil {
 		return nil, rows.Errorf("the log has no requests, want a row for each below the header")
 	}
-	if p.countsDays() {
+	log.sort()
+	if log.countsDays() {
 		return nil, rows.Errorf("the times look like a spreadsheet's count of days: format that column as a date with its time, " +
 			"or subtract the first time if they are seconds")
 	}
@@ -111,14 +120,14 @@ func Parse(from io.Reader) (*Log, error) {
 		}
 	}
 	log.NamedClients = len(p.clients)
-	log.Spread = p.start%time.Second == 0 && spreadWholeSeconds(log.Rows)
+	log.Spread = log.Start%time.Second == 0 && spreadWholeSeconds(log.Rows)
 	return &log, nil
 }
 
 // countsDays reports whether the times seem to be days since 1900, for a date from 2009 to 2064.
 // Taken as seconds, they would squeeze the whole log into one second.
-func (p *parser) countsDays() bool {
-	return p.start >= 40_000*time.Second && p.start <= 60_000*time.Second && p.log.Length() > 0 && p.log.Length() < time.Second
+func (l *Log) countsDays() bool {
+	return l.Start >= 40_000*time.Second && l.Start <= 60_000*time.Second && l.Length() > 0 && l.Length() < time.Second
 }
 
 func (p *parser) cell(column int) string { return p.rows.Cell(p.columns[column]) }
@@ -152,22 +161,18 @@ func (p *parser) readRow() (err error) {
 	return nil
 }
 
-// time returns the time since the first row.
+// time returns the time of a row, unless that makes the log too long.
 func (p *parser) time(cell string) (time.Duration, error) {
 	at, err := p.instant(cell)
 	if err != nil {
 		return 0, err
 	}
 	if p.log.Rows == nil {
-		p.start = at
-		return 0, nil
+		p.earliest, p.latest = at, at
 	}
-	at -= p.start
-	switch {
-	case at < p.log.Length():
-		return 0, fmt.Errorf("time goes back by %v: sort the rows", p.log.Length()-at)
-	case at > sim.MaxFor:
-		return 0, fmt.Errorf("time is more than %.0f hours after the first row: check that it is in seconds, or use a part of the log",
+	p.earliest, p.latest = min(p.earliest, at), max(p.latest, at)
+	if span := p.latest - p.earliest; span > sim.MaxFor || span < 0 { // negative after an overflow
+		return 0, fmt.Errorf("time is more than %.0f hours from that of another row: check that it is in seconds, or use a part of the log",
 			sim.MaxFor.Hours())
 	}
 	return at, nil

@@ -102,7 +102,6 @@ func TestBadLogIsRefusedWithItsLine(t *testing.T) {
 		`3: time is "9999-01-01T00:00:00Z", want`:                                                         first + "9999-01-01T00:00:00Z,a,get,k,\n",
 		`3: time is "1.76723E+12", which may have been`:                                                   first + "1.76723E+12,a,get,k,\n",
 		`3: time is "6,250", which may have a separator`:                                                  first + "\"6,250\",a,get,k,\n",
-		"3: time goes back by 1s":                                                                         first + "4,a,get,k,\n",
 		"3: time is more than 24 hours":                                                                   first + "86406,a,get,k,\n",
 		"3: key has 0 bytes":                                                                              first + "6,a,get,,\n",
 		"3: key has 513 bytes":                                                                            first + "6,a,get," + strings.Repeat("k", 513) + ",\n",
