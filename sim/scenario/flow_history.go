@@ -16,6 +16,7 @@ import (
 type flowHistory struct {
 	requests  []flowRequest           // those of each flow are consecutive, and in order
 	byOutcome map[string][]flowResult // all flows that could have had it, in the order of op
+	outlasts  bool                    // withoutLateFlows has left out over a tenth of some of those
 }
 
 // A flowRequest identifies a request of a flow.
@@ -70,11 +71,43 @@ func (r *Run) findFlows() *flowHistory {
 		}
 		next = h.follow(r.History, flow, next)
 	}
-	for _, results := range h.byOutcome {
+	for outcome, all := range h.byOutcome {
+		results := r.withoutLateFlows(all)
+		h.byOutcome[outcome], h.outlasts = results, h.outlasts || 10*len(results) < 9*len(all)
 		slices.SortFunc(results, func(a, b flowResult) int { return cmp.Compare(a.op, b.op) })
 		h.findRivals(r.History, results)
 	}
 	return h
+}
+
+// withoutLateFlows leaves out the flows that slow requests have carried beyond the run, if a fault
+// ends there only because the run does. It leaves out all flows that began later too, because the
+// quick ones alone would distort the result.
+func (r *Run) withoutLateFlows(all []flowResult) []flowResult {
+	cfg := &r.Case.Config
+	if !slices.ContainsFunc(cfg.Faults, func(f sim.Fault) bool { return f.At+f.For >= cfg.For }) {
+		return all
+	}
+	begin := func(f flowResult) time.Duration {
+		op := r.History.Op(f.op)
+		return op.Scheduled()
+	}
+	var end time.Duration = consistency.Infinite
+	for _, f := range all {
+		if f.at > cfg.For {
+			end = min(end, begin(f))
+		}
+	}
+	return slices.DeleteFunc(all, func(f flowResult) bool { return begin(f) >= end })
+}
+
+// flowNotes says so if withoutLateFlows has left out many flows.
+func (r *Run) flowNotes() []string {
+	if !r.flows.outlasts {
+		return nil
+	}
+	return []string{"the flows that began late are left out, because slow requests made some of them outlast the run and its faults: " +
+		"raise time.run for more samples"}
 }
 
 // flowRequests returns the requests of the script and of the workloads with steps.

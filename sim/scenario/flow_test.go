@@ -37,6 +37,7 @@ func TestOutcomesOfAReadElsewhere(t *testing.T) {
 		{"with a bookmark", "session: {bookmark: causal},", "after: 1ms", true},
 		{"with quorums", "read: 2, write: 1,", "after: 1ms", true},
 		{"at a primary", "session: {route: primary},", "after: 1ms", true},
+		{"while the client roams", "roam: 20ms,", "after: 50ms", false},
 		{"after its TTL", "values: {ttl: 1s},", "after: 3s", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -53,6 +54,35 @@ workload: {from: 1s, steps: [{do: put}, {after: 1s, do: get, outcome: {not_found
 	if m := measured(r, 0); m.Count != 0 || m.Missing == 0 || m.Missing == m.Of {
 		t.Errorf("%+v, want no such outcome, and the flows of one region as missing samples", m)
 	}
+}
+
+func TestSlowFlowsDoNotProfitFromTheEndOfTheRun(t *testing.T) {
+	r := run(t, far+`time: {formed: true, run: 20s}
+faults: [{do: net.isolate, on: b}]
+workload: {sessions: 20000, arrival: 2/s, session: {bookmark: causal}, steps: [{do: put},
+  {after: 10ms, node: other_region, do: get, retry: failed, tries: 5, outcome: {failed: Gives up}}]}`)
+	wantFlows(t, r, map[string]bool{"Gives up": true})
+	if notes := strings.Join(r.Notes, "\n"); !strings.Contains(notes, "outlast the run") {
+		t.Errorf("the notes are %q, want one on the flows that are left out", notes)
+	}
+}
+
+func TestLeadInUsesUpNoKeys(t *testing.T) {
+	for _, cause := range []string{"faults: {do: net.delay, by: 1s..2s}", "store: {profile: workers-kv}"} {
+		r := run(t, far+cause+`
+workload: {weights: {a: 1}, arrival: 1/s, keys: 3, steps: [{do: get}, {if: not_found, do: put, outcome: {ok: Registered}}]}`)
+		if m := measured(r, 0); m.Count != 3 {
+			t.Errorf("with %s, %d of the 3 names are registered", cause, m.Count)
+		}
+	}
+}
+
+func TestFirstStepOfAScriptMayRetry(t *testing.T) {
+	r := run(t, shortFar+`script:
+  steps:
+    - {at: 1s, who: Ann, node: a-1, do: put, key: k, value: v}
+    - {at: 1s, after: 60ms, who: Bob, node: b-1, do: get, key: k, retry: not_found, tries: 3, outcome: {found: Found}}`)
+	wantFlows(t, r, map[string]bool{"Found": true})
 }
 
 func TestScriptBesideALog(t *testing.T) {
@@ -115,6 +145,9 @@ func TestFlowMistakes(t *testing.T) {
 		steps("{do: put, after: 1s}"):                                       "on the first step",
 		steps("{do: put}, {do: get, if: found}"):                            "found cannot be the result",
 		steps("{do: get, outcome: {old: X}}, {do: put}"):                    "old cannot be the result",
+		steps("{do: put}, {do: delete}, {do: get, outcome: {own: X}}"):      "own cannot be the result",
+		"faults: {do: net.delay, by: 3s..1s}":                               "is 3s..1s, want the lower end first",
+		"faults: {do: net.delay, by: 1s..}":                                 `is "1s..", want`,
 		steps("{do: put}, {do: get, after: 1s, retry: not_found}"):          "both retry and tries",
 		steps("{do: put}, {do: get, retry: not_found, tries: 2}"):           "at least 1ms",
 		steps("{do: put}, {do: get, after: 1ms, retry: ok, tries: 1000}"):   "more than 1000 steps",

@@ -36,7 +36,7 @@ func (r *Run) cacheNotes() []string {
 			continue
 		}
 		ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
-		begin = min(begin, w.Begin)
+		begin = min(begin, max(w.Begin, w.SharesFrom))
 		if w.Replay == nil {
 			end = max(end, min(cmp.Or(w.End, cfg.For), cfg.For))
 		}

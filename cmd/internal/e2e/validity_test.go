@@ -21,10 +21,10 @@ var validity = flag.Bool("validity", false, "run the tests that compare the simu
 // sim/validity/real-nodes.md.
 func TestSimulatorMatchesRealNodes(t *testing.T) {
 	if !*validity {
-		t.Skip("takes about twelve minutes on an idle machine; run it with 'make validity'")
+		t.Skip("takes about a quarter of an hour on an idle machine; run it with 'make validity'")
 	}
 	build(t)
-	for _, name := range []string{"partition", "crash", "overload", "clock", "region", "cities"} {
+	for _, name := range []string{"partition", "crash", "overload", "clock", "region", "cities", "flows"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "validity", name+".yaml")
 			simulated := summarize(t, "sim", file)

@@ -70,13 +70,13 @@ func All(s *report.Summary) ([]report.Plot, error) {
 	return plots, nil
 }
 
-var notInFileName = regexp.MustCompile(`[^a-z0-9]+`)
+var notInFileName = regexp.MustCompile(`[^\pL\pN]+`)
 
 func fileName(title string) string {
 	const maxLength = 100
 	name := strings.ToLower(strings.ReplaceAll(title, "'", ""))
 	name = notInFileName.ReplaceAllString(name, "-")
-	return strings.Trim(name[:min(len(name), maxLength)], "-")
+	return strings.Trim(strings.ToValidUTF8(name[:min(len(name), maxLength)], ""), "-")
 }
 
 // A point is the estimate of a metric in one variant.
