@@ -160,9 +160,9 @@ func TestLoopKeepsMessagesThatCanWait(t *testing.T) {
 		f := &fakeNode{}
 		l := newTestLoop(t, f)
 		start(t, l)
-		time.Sleep(time.Second)
+		synctest.Sleep(time.Second)
 		l.receive("a", &gossip.Status{CanWait: true}, 1)
-		time.Sleep(70 * time.Millisecond)
+		synctest.Sleep(70 * time.Millisecond)
 		l.receive("b", &gossip.Status{}, 1)
 		synctest.Wait()
 		if want := []time.Duration{70 * time.Millisecond, 0}; len(f.steps) != 1 || !slices.Equal(f.waited, want) {
