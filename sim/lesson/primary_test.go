@@ -128,7 +128,7 @@ func TestPrimarySolvesOnlyTheTaskAboutStaleness(t *testing.T) {
 }
 
 func TestBookmarkDoesNotBypassThePrimary(t *testing.T) {
-	read := play.Action{Do: "get", At: 5000, Node: tokyo, Key: "page", Model: sim.Causal}
+	read := play.Action{Do: "get", At: 5000, Node: tokyo, Key: "page", Bookmark: true}
 	for setting, want := range map[string]int{"primary": virginia, "eventual": tokyo} {
 		s := scene{Recording: mustPlay(t, find(t, "sandbox"), play.Request{Setting: setting, Actions: []play.Action{read}}), t: t}
 		s.claim(s.lastRead().Node == want, "node %d serves the read", want)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/sim"
 	"hearsay/sim/lesson/play"
 )
 
@@ -102,7 +101,7 @@ func TestQuorumsGuaranteeNothingThatAPowerCutCanBreak(t *testing.T) {
 }
 
 func TestBookmarkDoesNotDivertARequestFromItsQuorum(t *testing.T) {
-	get := play.Action{Do: "get", At: 8000, Key: "page", Model: sim.Causal}
+	get := play.Action{Do: "get", At: 8000, Key: "page", Bookmark: true}
 	r := mustPlay(t, find(t, "sandbox"), play.Request{Seed: 1, Setting: "quorum", Actions: []play.Action{get}})
 	if op := r.Operations[len(r.Operations)-1]; op.Quorum == nil {
 		t.Errorf("%s, want a quorum", op.Text)

@@ -290,6 +290,7 @@ func randomActions(l *lesson.Lesson, seed uint64) (all []play.Action) {
 		if a.Model.HasQuorums() && l.Settings[0].Config.Profile != profile.Fast {
 			a.Model = sim.Eventual // the other profiles exclude quorums
 		}
+		a.Bookmark = draw("bookmark", 2) == 0
 		a.To = new((a.Node + 1 + draw("to", len(l.Nodes)-1)) % len(l.Nodes))
 		if draw("ends", 4) > 0 {
 			a.For = new(play.Millis(draw("for", 1500)))
