@@ -6,6 +6,8 @@ export interface Loaded<T> {
   /** The most recent result. It is kept while the next one loads, and after an error. */
   value?: T;
   error?: string;
+  /** What was thrown, of which `error` is the message. */
+  cause?: unknown;
 }
 
 /**
@@ -24,7 +26,7 @@ export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: un
           const value = await load(signal);
           if (!signal.aborted) setState({ value });
         } catch (e) {
-          if (!signal.aborted) setState((last) => ({ value: last.value, error: messageOf(e) }));
+          if (!signal.aborted) setState((last) => ({ value: last.value, error: messageOf(e), cause: e }));
         }
       }
       if (every) setTimeout(poll, every);

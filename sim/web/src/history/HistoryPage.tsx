@@ -5,9 +5,10 @@ import { Problem, Select } from "../controls";
 import { LessonLink, Onward, type PageProps } from "../course/navigation";
 import { historyPage, modelsPage } from "../course/outline";
 import { Reference } from "../course/Reference";
+import { DownloadError } from "../download";
 import { useLoad } from "../hooks";
 import { setAddress } from "../learn/link";
-import { Choices, Fold, Verdict, verdictOf } from "../learn/parts";
+import { Choices, Fold, TryAgain, Verdict, verdictOf } from "../learn/parts";
 import { judge } from "../learn/run";
 import { lastSlide, requestedSlide, useDeck, useOnward, withSlide } from "../lecturer/deck";
 import { useAnnouncement } from "../status";
@@ -55,7 +56,10 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
     setState(to);
     setAddress(addressOf(to), { newEntry });
   }
-  const { value: judged, error } = useLoad(async (signal) => ({ text, ...(await judge(text, signal)) }), [text]);
+  const judging = useLoad(async (signal) => ({ text, ...(await judge(text, signal)) }), [text]);
+  const { value: judged, error } = judging;
+  const lacksEngine = judging.cause instanceof DownloadError;
+  const mistake = lacksEngine ? undefined : error;
 
   // While the text has a mistake, the last picture stays, but there is nothing to reveal.
   const verdicts = judged?.text === text ? judged.verdicts : undefined;
@@ -98,7 +102,7 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
   function onward() {
     if (shown < decisive)
       return (
-        <button class="primary" onClick={() => show(shown + 1)}>
+        <button class={error ? "" : "primary"} disabled={Boolean(error)} onClick={() => show(shown + 1)}>
           Show: {models[shown + 1].name}
         </button>
       );
@@ -114,12 +118,12 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
     <div class="typed-history" aria-busy={isBusy}>
       <div class="stack">
         {heading}
-        <Editor text={text} error={error} set={(text) => update(stateOf(text))} openExample={openExample} />
+        <Editor text={text} error={mistake} set={(text) => update(stateOf(text))} openExample={openExample} />
       </div>
       <section class="card" aria-label="Verdicts">
         <div class="verdicts">
           {models.map(({ name }, i) => (
-            <button aria-pressed={verdicts && i === shown} aria-disabled={!verdicts} onClick={() => show(i)}>
+            <button aria-pressed={verdicts && i === shown} aria-disabled={!verdicts} disabled={lacksEngine} onClick={() => show(i)}>
               {name} <Mark allowed={solved || i <= reached ? verdicts?.[i].allowed : undefined} />
             </button>
           ))}
@@ -127,6 +131,12 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
         <div class="stack proof">
           {judged && <Proof key={judged.text} judgement={judged} model={verdicts && shown >= 0 ? shown : undefined} />}
           {!judged && !error && <p class="loading">Loading …</p>}
+          {lacksEngine && (
+            <div class="spread">
+              <Problem text={error} />
+              <TryAgain />
+            </div>
+          )}
           {solved && (
             <p>
               <Verdict guess={guess} answer={answer} />
@@ -137,7 +147,13 @@ export function HistoryPage({ outline, heading, next }: PageProps) {
         </div>
       </section>
       <div class="stack">
-        <Choices question={question} guess={guess} answer={solved ? answer : undefined} choose={choose} />
+        <Choices
+          question={question}
+          guess={guess}
+          answer={solved ? answer : undefined}
+          disabled={Boolean(error)}
+          choose={choose}
+        />
         {onward()}
         <p class="note">
           To share it, copy <a href={addressOf(stateOf(text))}>this link without the answer</a>.

@@ -56,14 +56,18 @@ export function Layout({
 /** Restarts the view, as following a link does. */
 const restart = () => dispatchEvent(new HashChangeEvent("hashchange"));
 
+export const TryAgain = () => (
+  <button class="small" onClick={restart}>
+    Try again
+  </button>
+);
+
 /** Offers the same run again, in case a download has failed, and the lesson's start, in case the link is at fault. */
 function Retry({ lesson }: { lesson: Lesson }) {
   const start = `#${lesson.id}`;
   return (
     <p class="row">
-      <button class="small" onClick={restart}>
-        Try again
-      </button>
+      <TryAgain />
       <a href={start} onClick={() => location.hash === start && restart()}>
         Start again
       </a>
@@ -110,14 +114,16 @@ export function Choices({
   question,
   guess,
   answer,
+  disabled,
   choose,
 }: {
   question: Question;
   guess?: number;
   answer?: number;
+  disabled?: boolean;
   choose: (i: number) => void;
 }) {
-  const open = answer === undefined;
+  const open = answer === undefined && !disabled;
   function mark(i: number) {
     if (answer === undefined) return "";
     if (i === answer) return "right";

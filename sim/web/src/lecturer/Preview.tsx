@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { downloadJSON } from "../download";
 import { useLoad } from "../hooks";
 
 /** web.Draft in Go. */
@@ -14,7 +15,7 @@ const pollEvery = 500; // ms
 
 /** Shows its children while the lessons compile, and otherwise their mistakes. It reloads the page when a file changes. */
 export function Preview({ children }: { children: ComponentChildren }) {
-  const { value: draft, error } = useLoad<Draft>(async () => (await fetch("draft.json")).json(), [], pollEvery);
+  const { value: draft, error } = useLoad(() => downloadJSON<Draft>("draft.json"), [], pollEvery);
   const loaded = useRef<string>(undefined);
   loaded.current ??= draft?.version;
   useEffect(() => {
