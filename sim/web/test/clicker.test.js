@@ -157,3 +157,29 @@ for (const [kind, id] of Object.entries({ "a slider's settings": "two-clocks", "
     await sees(page.locator(".panel"), "The simulator has crashed.");
   });
 }
+
+test("both keys lead from an experiment back to the slide where it began, also after a reload", async (t) => {
+  const page = await visit(t, "?present#near-and-far?slide=8", projector);
+  await slideAfter(page);
+  const { time } = await slideAfter(page, "d");
+  for (const key of ["PageDown", "PageUp"]) {
+    await page.locator(".spacetime [role=application]").focus();
+    for (let presses = 0; !(await button(page, "Drop it").count()); presses++) {
+      assert(presses < 20, "no message can be dropped");
+      await slideAfter(page, "ArrowRight");
+    }
+    await button(page, "Drop it").click();
+    await page.waitForURL(/actions=/);
+    await slideAfter(page);
+    if (key === "PageUp") {
+      await page.reload();
+      await slideAfter(page);
+    }
+    for (let clicks = 0; page.url().includes("actions="); clicks++) {
+      assert(clicks < 20, `${key} does not end the experiment`);
+      await slideAfter(page, key);
+    }
+    assert.match(page.url(), /#near-and-far\?.*slide=8$/, key);
+    assert.equal((await slideAfter(page)).time, time, key);
+  }
+});

@@ -166,3 +166,21 @@ test("a person has a lane next to each node that they use", async (t) => {
   await sees(page.locator(".diagram-names"), "Tokyo");
   assert.deepEqual(await page.locator(".diagram-names text").allTextContents(), ["Ann", "Virginia", "Frankfurt", "Ann", "Tokyo", "time"]);
 });
+
+test("a projector shows the task of the sandbox, and the choices of the longest question", async (t) => {
+  const page = await visit(t, "?present#sandbox", { viewport: { width: 1280, height: 720 } });
+  async function isAbove(upper, lower) {
+    await page.locator(".scene .timebar").waitFor({ state: "attached" });
+    await settled(page.locator("main"));
+    const [a, b] = await Promise.all([upper, lower].map((selector) => page.locator(selector).first().boundingBox()));
+    assert(a.y + a.height <= b.y, `${upper} ends at ${a.y + a.height}, but ${lower} begins at ${b.y}`);
+  }
+  await isAbove(".task p", ".presenter");
+
+  const longest = builtIn.toSorted((a, b) => a.check.text.length - b.check.text.length).at(-1);
+  await page.setViewportSize({ width: 1024, height: 768 });
+  await page.goto(new URL(`#${longest.id}?check=1`, page.url()).href);
+  await sees(page, longest.check.text);
+  await isAbove(".choices", ".scene");
+  await isAbove(".scene", ".presenter");
+});

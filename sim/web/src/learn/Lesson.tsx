@@ -58,11 +58,17 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
     setSlid(undefined);
     run.load({ ...previous!.run, actions: [] }, "wait");
   }
+  const endExperiment = () => (mode === "present" ? run.load({ actions: [] }, "wait") : go(part));
   const slides = useMemo(
     () => (mode === "present" ? slidesOf(run, { outline, part, tried }) : []),
     [run.recording, part],
   );
-  const shownSlide = useSlides(run, { slides, onward: ".conclusion .primary", retreat: previous && retreat });
+  const shownSlide = useSlides(run, {
+    slides,
+    onward: ".conclusion .primary",
+    retreat: changed ? endExperiment : previous && retreat,
+    isExperiment: changed,
+  });
 
   function choose(i: number) {
     setGuesses({ ...guesses, [part]: i });
@@ -167,7 +173,7 @@ export function LessonView({ outline, lesson, request, heading, next }: ViewProp
       return (
         <>
           <p>You have changed the scene.</p>
-          <button class="primary" onClick={() => go(part)}>
+          <button class="primary" onClick={endExperiment}>
             Back to the lesson
           </button>
         </>

@@ -32,22 +32,26 @@ export function useDeck(deck: Deck) {
 
 export const lastSlide = Infinity;
 
+/** The address names the slide that is shown, and during an experiment also the one that it began from. */
+type Parameter = "slide" | "from";
+
 /** Returns an address that leads to one of its slides, which are counted from 1 there. */
-export function withSlide(address: string, index: number): string {
+export function withSlide(address: string, index: number, parameter: Parameter = "slide"): string {
   const [page, rest] = address.split("?");
   const query = new URLSearchParams(rest);
-  query.set("slide", index === lastSlide ? "last" : String(index + 1));
+  query.set(parameter, index === lastSlide ? "last" : String(index + 1));
   return `${page || "#"}?${query}`;
 }
 
 /** Returns the index of the slide that the address names, if any. */
-export function requestedSlide(): number | undefined {
-  const slide = mode === "present" && new URLSearchParams(location.hash.split("?")[1]).get("slide");
+export function requestedSlide(parameter: Parameter = "slide"): number | undefined {
+  const slide = mode === "present" && new URLSearchParams(location.hash.split("?")[1]).get(parameter);
   if (slide === "last") return lastSlide;
   return slide && /^[1-9]\d*$/.test(slide) ? Number(slide) - 1 : undefined;
 }
 
-export const noteSlide = (index: number) => setAddress(withSlide(location.hash, index));
+export const noteSlide = (index: number, parameter?: Parameter) =>
+  setAddress(withSlide(location.hash, index, parameter));
 
 /** The share of the window by which a click scrolls, so that no line is skipped. */
 const screenful = 0.7;

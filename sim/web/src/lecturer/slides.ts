@@ -1,9 +1,9 @@
 // The slides of a run. Which one is shown follows from the run's cursor, so the mouse and the clicker can take turns.
 
-import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Request } from "../engine";
 import { stopsOf } from "../learn/captions";
-import { isRecorded, type Recorded, type Run } from "../learn/run";
+import { isRecorded, settingOf, type Recorded, type Run } from "../learn/run";
 import { lastSlide, noteSlide, requestedSlide, useDeck, useOnward, type Moved } from "./deck";
 import { mode } from "./mode";
 import type { Panel } from "./Panels";
@@ -37,13 +37,17 @@ interface Part {
   onward?: string;
   /** Loads the previous part of the page, if there is one. */
   retreat?: () => unknown;
+  /** The presenter's own actions have replaced the slides. Once they are gone, the earlier slide returns. */
+  isExperiment?: boolean;
 }
 
 /** Lets the presenter's keys step through the slides of a run, and returns the one that is shown. */
-export function useSlides(run: Run, { slides, onward, retreat }: Part): Shown {
+export function useSlides(run: Run, { slides, onward, retreat, isExperiment }: Part): Shown {
   const [chosen, choose] = useState<{ request: Request; index: number }>();
   /** The slide to show once the run has been recorded. */
-  const [pending, setPending] = useState(requestedSlide);
+  const [pending, setPending] = useState(() => requestedSlide());
+  /** The latest slide outside of an experiment. */
+  const place = useRef({ index: requestedSlide("from") ?? 0, setting: settingOf(run), isLeft: false });
   const time = run.started ? run.time : waiting;
   const isChosen = chosen?.request === run.request && slides[chosen.index]?.time === time;
   const resting = isChosen ? chosen.index : slides.findIndex((s) => s.time === time);
@@ -80,7 +84,7 @@ export function useSlides(run: Run, { slides, onward, retreat }: Part): Shown {
     else if (!retreat) return false;
     else {
       retreat();
-      setPending(lastSlide);
+      if (!isExperiment) setPending(lastSlide);
     }
     return true;
   }
@@ -90,8 +94,18 @@ export function useSlides(run: Run, { slides, onward, retreat }: Part): Shown {
   const noted = resting >= 0 || run.playing ? current : slides.findLastIndex((s) => s.time < time && !s.panel);
   useLayoutEffect(() => {
     if (mode !== "present" || run.busy || !isRecorded(run)) return;
-    if (pending !== undefined) show(Math.min(pending, slides.length - 1));
-    else if (noted >= 0) noteSlide(noted);
+    const { index, setting, isLeft } = place.current;
+    const resumes = isLeft && !isExperiment && setting === settingOf(run);
+    const wanted = resumes ? index : pending;
+    const shown = wanted === undefined ? noted : Math.min(wanted, slides.length - 1);
+    if (wanted !== undefined) show(shown);
+    if (shown >= 0) noteSlide(shown);
+    if (isExperiment) noteSlide(index, "from");
+    place.current = {
+      index: isExperiment || shown < 0 ? index : shown,
+      setting: settingOf(run),
+      isLeft: Boolean(isExperiment),
+    };
     setPending(undefined);
   }, [noted, pending, run.busy, run.recording]);
 
