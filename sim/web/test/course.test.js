@@ -237,6 +237,7 @@ test("the introduction loads the engine, and progress outlasts a reload", async 
   await sees(page, /^1 of \d+ finished/);
   await page.reload();
   await link(page, `Continue: ${lessons[1].title}`).waitFor();
+  page.once("dialog", (dialog) => dialog.accept());
   await press(page, "Forget my progress");
   await sees(page, /^0 of \d+ finished/);
   await page.reload();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, digest, idle, legible, onMap, press, sees, select, visit } from "./harness.js";
+import { button, digest, field, idle, legible, linkTo, onMap, press, sees, select, visit } from "./harness.js";
 
 const tasks = (page) => page.getByRole("region", { name: "Tasks" });
 const actions = (page) => page.getByRole("list", { name: "Your actions" }).getByRole("listitem");
@@ -104,7 +104,66 @@ test("two sites on one host keep their own progress", async (t) => {
   await sees(page, /^0 of \d+ finished/);
   await page.goto(`${other}#glossary`);
   await page.getByRole("link", { name: "Contents" }).click();
+  page.once("dialog", (dialog) => dialog.accept());
   await press(page, "Forget my progress");
+  await sees(page, /^0 of \d+ finished/);
   await page.goto(first);
   await sees(page, /^1 of \d+ finished/);
+});
+
+test("a bookmark adds to the chosen model, and the list of actions shows it", async (t) => {
+  const page = await visit(t, "#sandbox?setting=bounded-staleness");
+  await press(page, "To the end");
+  await press(page.getByRole("log"), /Ann writes “four”/);
+  await select(page, "Place", "São Paulo");
+  await field(page, "with a bookmark").check();
+  await act(page, "Read");
+  await sees(actions(page), "Read page: Ann in São Paulo, with a bookmark");
+  await sees(page.locator(".badges .guaranteed"), "bounded staleness");
+  await act(page, "Single primary");
+  assert.doesNotMatch(await actions(page).innerText(), /bookmark/);
+});
+
+test("progress is forgotten only after a question, and a second tab does not bring it back", async (t) => {
+  const page = await visit(t, "#models");
+  await page.getByRole("link", { name: "Contents" }).click();
+  const [other] = await Promise.all([page.waitForEvent("popup"), page.evaluate(() => void open(location.href))]);
+  await sees(other, /^1 of \d+ finished/);
+
+  page.once("dialog", (dialog) => dialog.dismiss());
+  await press(page, "Forget my progress");
+  assert.match(await page.locator("#tally").textContent(), /^1 of/);
+  page.once("dialog", (dialog) => dialog.accept());
+  await press(page, "Forget my progress");
+  await sees(other, /^0 of \d+ finished/);
+  await other.evaluate(() => (location.hash = "glossary"));
+  await other.getByRole("link", { name: "Contents" }).click();
+  await sees(other, /^1 of \d+ finished/);
+  await sees(page, /^1 of \d+ finished/);
+});
+
+test("another future stays with its task", async (t) => {
+  const read = { do: "get", at: 3000, node: 0, key: "page" };
+  const page = await visit(t, `${linkTo("sandbox", "eventual", [read])}&task=2`);
+  await act(page, "Inject");
+  await sees(page, "You changed the past");
+  await act(tasks(page), "Task 4");
+  await sees(tasks(page), "Task 4 of");
+  assert.equal(await page.getByText("You changed the past").count(), 0);
+  await act(tasks(page), "Task 2");
+  await act(page, "Switch to it");
+  await sees(actions(page), "Read page");
+});
+
+test("a solution that was shown is not the student's, even after a reload", async (t) => {
+  for (const id of ["break-it", "sandbox"]) {
+    const page = await visit(t, `#${id}`);
+    await page.getByText("A hint").click();
+    await act(page, "Show a solution");
+    await sees(page, "This is one solution.");
+    await page.reload();
+    await press(page, "To the end");
+    await sees(page, "This is one solution.");
+    assert.equal(await button(page, "Task 1 (finished)").count(), 0);
+  }
 });

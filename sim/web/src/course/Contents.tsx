@@ -59,7 +59,7 @@ export function Contents({ outline: { chapters, stops, complete } }: { outline: 
           {count} of {stops.length} finished
         </span>
         {count > 0 && (
-          <button class="link" onClick={forgetProgress}>
+          <button class="link" onClick={() => confirm("Forget all that you have finished?") && forgetProgress()}>
             Forget my progress
           </button>
         )}

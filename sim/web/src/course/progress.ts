@@ -9,20 +9,27 @@ const storageKey = `hearsay.finished${new URL(".", location.href).pathname.slice
 const listeners = new Set<() => void>();
 let finished: ReadonlySet<string> = new Set(stored());
 
-function stored(): string[] {
+/** Returns the stored ids, if there is a valid list. */
+function stored(): string[] | undefined {
   try {
-    const ids = JSON.parse(recall(storageKey) ?? "[]");
-    return Array.isArray(ids) ? ids : [];
+    const ids = JSON.parse(recall(storageKey) ?? "null");
+    return Array.isArray(ids) ? ids : undefined;
   } catch {
-    return [];
+    return undefined;
   }
 }
 
-function replace(ids: string[]) {
+function show(ids?: string[]) {
   finished = new Set(ids);
-  remember(storageKey, JSON.stringify([...finished]));
   for (const notify of listeners) notify();
 }
+
+function replace(ids: string[]) {
+  show(ids);
+  remember(storageKey, JSON.stringify([...finished]));
+}
+
+addEventListener("storage", ({ key }) => key === storageKey && show(stored()));
 
 export const forgetProgress = () => replace([]);
 
@@ -38,9 +45,9 @@ export function useProgress(): ReadonlySet<string> {
   return finished;
 }
 
-/** Marks id as finished once `reached` is true. It keeps what other tabs have stored in the meantime. */
+/** Marks id as finished once `reached` is true. It adds to what is stored, which another tab may have changed. */
 export function useFinish(id: string, reached = true) {
   useLayoutEffect(() => {
-    if (reached) replace([...finished, ...stored(), id]);
+    if (reached) replace([...(stored() ?? finished), id]);
   }, [id, reached]);
 }

@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
-import type { Action, Ask, Fault, Lesson, Verdict } from "../engine";
+import type { Action, Ask, Fault, Lesson, Model, Verdict } from "../engine";
 import { duration, list, plural } from "../format";
 import { announce } from "../status";
 import { settingOf, type Recorded } from "./run";
@@ -32,9 +32,17 @@ const isAsk = (action: Action): action is Ask => ["get", "put", "delete", "list"
 export const textOfVerdict = ({ text, forbidden }: Verdict, allowed: Action["do"][] = []) =>
   forbidden ? `“${verbs[forbidden]}” is not allowed here, only ${list(allowed.map((a) => `“${verbs[a]}”`))}.` : text;
 
-function describe({ nodes, people }: Lesson, a: Action): string {
-  if (isAsk(a))
-    return `${verbs[a.do]} ${a.key}${a.value ? ` = “${a.value}”` : ""}: ${people[a.person ?? 0]} in ${nodes[a.node].name}`;
+const hasQuorums = (model: Model) => ["quorum", "quorum-write-back", "abd"].includes(model);
+/** It is sim.Model.TakesBookmark in Go. */
+const takesBookmark = (model: Model) => model !== "primary" && !hasQuorums(model);
+
+function describe(run: Recorded, a: Action): string {
+  const { nodes, people } = run.lesson;
+  if (isAsk(a)) {
+    const value = a.value ? ` = “${a.value}”` : "";
+    const bookmark = a.bookmark && takesBookmark(a.model ?? settingOf(run).model) ? ", with a bookmark" : "";
+    return `${verbs[a.do]} ${a.key}${value}: ${people[a.person ?? 0]} in ${nodes[a.node].name}${bookmark}`;
+  }
   const to = a.to === undefined ? "" : ` → ${nodes[a.to]?.name}`;
   const by = a.by ? `, by ${duration(a.by)}` : "";
   const lasts = a.for ? `, for ${duration(a.for)}` : "";
@@ -42,11 +50,11 @@ function describe({ nodes, people }: Lesson, a: Action): string {
 }
 
 /** Says what has come of a request. For a fault, it says only what the fault is. */
-function outcomeOf({ lesson, recording }: Recorded, action: Action): string {
+function outcomeOf(run: Recorded, action: Action): string {
   const rounding = 0.001; // ms
   const operation =
     isAsk(action) &&
-    recording.operations.find(
+    run.recording.operations.find(
       (o) =>
         o.invoked >= action.at - rounding &&
         o.do === action.do &&
@@ -55,7 +63,7 @@ function outcomeOf({ lesson, recording }: Recorded, action: Action): string {
         (o.do === "list" || o.key === action.key) &&
         (o.do !== "put" || o.value === action.value),
     );
-  return operation ? operation.text : `${describe(lesson, action)}.`;
+  return operation ? operation.text : `${describe(run, action)}.`;
 }
 
 /** Says which actions are new or, if there are none, which have been removed. */
@@ -65,14 +73,18 @@ function changeOf(run: Recorded, before: Action[]): string {
   const removed = before.filter((a) => !actions.includes(a));
   if (added.length > 0) return added.map((a) => `Action ${actions.indexOf(a) + 1}: ${outcomeOf(run, a)}`).join(" ");
   if (removed.length > 1) return `Removed ${removed.length} actions.`;
-  return removed.length === 1 ? `Removed: ${describe(run.lesson, removed[0])}.` : "";
+  return removed.length === 1 ? `Removed: ${describe(run, removed[0])}.` : "";
 }
 
 export function Actions({ run }: { run: Recorded }) {
   const { lesson, recording, time } = run;
   const { rules } = lesson;
   const actions = run.wanted.actions ?? [];
-  const [branches, setBranches] = useState<Action[][]>([]);
+  const { task = 0 } = run.request;
+  const [branchesByTask, setBranchesByTask] = useState<Record<number, Action[][]>>({});
+  const branches = branchesByTask[task] ?? [];
+  const changeBranches = (change: (old: Action[][]) => Action[][]) =>
+    setBranchesByTask((all) => ({ ...all, [task]: change(all[task] ?? []) }));
   const allowed = (kind: Fault["do"]) => rules?.allowed.includes(kind) ?? true;
   // A fault added after the end of a game would have no effect, so adding one rewinds the game.
   const over = rules && time >= recording.duration;
@@ -86,7 +98,7 @@ export function Actions({ run }: { run: Recorded }) {
       rules ? "pause" : "play",
       over ? 0 : time,
     );
-    if (done && kept.length < actions.length) setBranches((others) => [...others, actions].slice(-maxBranches));
+    if (done && kept.length < actions.length) changeBranches((others) => [...others, actions].slice(-maxBranches));
   }
   const replace = (changed: Action[]) => run.load({ actions: changed }, "pause", time);
   function undo(i: number, click: MouseEvent) {
@@ -94,7 +106,7 @@ export function Actions({ run }: { run: Recorded }) {
     if (click.detail !== 2) replace(actions.toSpliced(i, 1));
   }
   function switchTo(branch: number) {
-    setBranches(branches.with(branch, actions));
+    changeBranches((all) => all.with(branch, actions));
     replace(branches[branch]);
   }
   const end = (i: number, fault: Fault) =>
@@ -132,14 +144,14 @@ export function Actions({ run }: { run: Recorded }) {
         {actions.map((a, i) => (
           <li class="spread">
             <span>
-              <time>{duration(a.at)}</time> {describe(lesson, a)}
+              <time>{duration(a.at)}</time> {describe(run, a)}
             </span>
             {!isAsk(a) && a.do !== "drop" && !a.for && a.at < time && (
               <button class="small" onClick={() => end(i, a)}>
                 {a.do === "hold" ? "Release" : "Heal"}
               </button>
             )}
-            <button class="small" title={describe(lesson, a)} onClick={(click) => undo(i, click)}>
+            <button class="small" title={describe(run, a)} onClick={(click) => undo(i, click)}>
               Undo
             </button>
           </li>
@@ -171,10 +183,9 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
   const [value, setValue] = useState("hello");
   const [bookmark, setBookmark] = useState(false);
   const { model } = settingOf({ lesson, request });
-  const hasQuorums = ["quorum", "quorum-write-back", "abd"].includes(model);
-  const offersBookmark = !hasQuorums && model !== "primary";
+  const offersBookmark = takesBookmark(model);
   // A list would ask a single node.
-  const kinds: Ask["do"][] = hasQuorums ? ["get", "delete"] : ["get", "list", "delete"];
+  const kinds: Ask["do"][] = hasQuorums(model) ? ["get", "delete"] : ["get", "list", "delete"];
   const ask = (kind: Ask["do"]) =>
     add({
       do: kind,
@@ -183,7 +194,7 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
       node,
       key,
       value: kind === "put" ? value : undefined,
-      model: offersBookmark && bookmark ? "causal" : undefined,
+      bookmark: (offersBookmark && bookmark) || undefined,
     });
   return (
     <Form submit={() => ask("put")}>

@@ -14,8 +14,9 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
   useSteps(run);
   const rules = lesson.rules!;
   const verdict = run.watched && run.recording?.verdict;
-  // The lists are compared by identity, because a player who finds the same faults has won.
-  const success = run.request.actions === rules.solution ? "This is one solution." : "You won.";
+  const { revealed, actions } = run.request;
+  const isGiven = revealed && JSON.stringify(actions) === JSON.stringify(rules.solution);
+  const success = isGiven ? "This is one solution." : "You won.";
   const headline = verdict && verdict.won ? success : "Not yet.";
   const reason = verdict && textOfVerdict(verdict, rules.allowed);
   useAnnouncement("result", verdict && !run.busy ? `${headline} ${reason}` : "");
@@ -59,7 +60,9 @@ export function BreakIt({ lesson, request, heading, next }: ViewProps) {
             <Log run={run} />
             <Fold title="A hint">
               <p>{rules.hint}</p>
-              <button onClick={() => run.load({ actions: rules.solution }, "play")}>Show a solution</button>
+              <button onClick={() => run.load({ actions: rules.solution, revealed: true }, "play")}>
+                Show a solution
+              </button>
             </Fold>
           </>
         )

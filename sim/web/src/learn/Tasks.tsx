@@ -1,6 +1,6 @@
 // The tasks of a sandbox, one at a time. The engine decides whether a run solves a task.
 
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { Onward } from "../course/navigation";
 import type { Stop } from "../course/outline";
 import { useFinish, useProgress } from "../course/progress";
@@ -23,6 +23,9 @@ export function useFirstTask(lesson: Lesson, { task }: Request): number | undefi
 /** The learner's latest attempt at each task. A new one starts from the untouched story, so that one solution cannot spoil the next. */
 const attempts = new Map<string, Request>();
 
+/** The tasks whose solutions have been shown. They are not finished, but "Next task" passes them. */
+const givenUp = new Set<string>();
+
 export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   const { lesson } = run;
   const tasks = lesson.tasks!;
@@ -30,37 +33,36 @@ export function Tasks({ run, next }: { run: Recorded; next?: Stop }) {
   const idOf = (i: number) => progressId(lesson, i);
   const isOpen = (i: number) => !finished.has(idOf(i));
   const current = run.request.task!;
-  const [revealed, setRevealed] = useState(false);
+  const { revealed } = run.request;
   const statement = useRef<HTMLDivElement>(null);
   const beginning = useRef(false);
   const task = tasks[current];
   const verdict = run.recording.tasks![current];
-  useFinish(idOf(current), verdict.won);
+  useFinish(idOf(current), verdict.won && !revealed);
   const success = revealed ? "This is one solution." : "Solved.";
   const state = verdict.won ? success : `Task ${current + 1} is not solved yet.`;
   const reason = [textOfVerdict(verdict, task.allowed), verdict.won && task.explanation].filter(Boolean).join(" ");
   useAnnouncement("task", `${state} ${reason}`);
   const following = [...tasks.keys()]
     .map((i) => (current + 1 + i) % tasks.length)
-    .find((i) => i !== current && isOpen(i));
+    .find((i) => i !== current && isOpen(i) && !givenUp.has(idOf(i)));
 
   function keepAttempt() {
-    if (!revealed && !beginning.current) attempts.set(idOf(current), run.wanted);
+    if (!run.wanted.revealed && !beginning.current) attempts.set(idOf(current), run.wanted);
   }
   async function begin(i: number) {
     keepAttempt();
     beginning.current = true;
-    const loaded = await run.load({ setting: undefined, actions: [], ...attempts.get(idOf(i)), task: i }, "pause", Infinity);
+    const attempt = { setting: undefined, actions: [], ...attempts.get(idOf(i)), task: i, revealed: false };
+    const loaded = await run.load(attempt, "pause", Infinity);
     beginning.current = false;
-    if (!loaded) return;
-    setRevealed(false);
-    statement.current!.focus();
+    if (loaded) statement.current!.focus();
   }
   function reveal() {
     if (beginning.current) return; // this is the solution of the task that is being left
     keepAttempt();
-    setRevealed(true);
-    run.load({ actions: [], ...task.solution }, "pause", Infinity);
+    givenUp.add(idOf(current));
+    run.load({ actions: [], ...task.solution, revealed: true }, "pause", Infinity);
   }
   return (
     <section class="stack conclusion task" aria-label="Tasks">

@@ -2,11 +2,12 @@
 
 import type { Action, Request } from "../engine";
 
-export function toHash({ lesson, seed, setting, check, actions, task }: Request): string {
+export function toHash({ lesson, seed, setting, check, actions, task, revealed }: Request): string {
   const query = new URLSearchParams({ seed: String(seed) });
   if (setting) query.set("setting", setting);
   if (check) query.set("check", "1");
   if (task !== undefined) query.set("task", String(task + 1));
+  if (revealed) query.set("revealed", "1");
   if (actions?.length) {
     const bytes = new TextEncoder().encode(JSON.stringify(actions));
     query.set("actions", btoa(String.fromCharCode(...bytes)));
@@ -28,7 +29,8 @@ export function fromHash(hash: string): Request | undefined {
     const actions = JSON.parse(new TextDecoder().decode(bytes) || "[]");
     if (!Number.isSafeInteger(seed) || seed < 0 || !actions.every(isWellFormed)) return undefined;
     const task = /^[1-9]\d?$/.test(query.get("task") ?? "") ? Number(query.get("task")) - 1 : undefined;
-    return { lesson, seed, setting: query.get("setting") ?? undefined, check: query.has("check"), actions, task };
+    const setting = query.get("setting") ?? undefined;
+    return { lesson, seed, setting, check: query.has("check"), actions, task, revealed: query.has("revealed") };
   } catch {
     return undefined;
   }

@@ -17,13 +17,14 @@ function positionOf({ started, busy, playing, time }: Recorded, line?: Line): st
 /** Shows the latest line at the cursor, or `intro` before the first one. It is always as high as the longest line. */
 export function Caption({ run, intro }: { run: Recorded; intro: string }) {
   const lines = useMemo(() => captionsOf(run), [run.recording]);
-  const spacers = useMemo(
-    () =>
-      [intro, ...lines.map((l) => `${l.odd ? "✗ " : ""}${l.text} ${l.why ?? ""}`)].map((text) => (
-        <span data-text={text} />
-      )),
-    [lines],
-  );
+  // A run may end long after its last event, whose line then has its own time.
+  const end = run.recording.duration;
+  const last = lines.findLast((l) => l.at <= end);
+  const dating = last && duration(last.at) !== duration(end) ? `Last event, at ${duration(last.at)}: ` : "";
+  const spacers = useMemo(() => {
+    const texts = lines.map((l) => `${l === last ? dating : ""}${l.odd ? "✗ " : ""}${l.text} ${l.why ?? ""}`);
+    return [intro, ...texts].map((text) => <span data-text={text} />);
+  }, [lines]);
   const line = run.started ? lines.findLast((l) => l.at <= run.time) : undefined;
   useAnnouncement("cursor", positionOf(run, line));
   return (
@@ -31,6 +32,7 @@ export function Caption({ run, intro }: { run: Recorded; intro: string }) {
       <p class="clock">{run.started && duration(run.time)}</p>
       <div class="layers">
         <p>
+          {line && run.time >= end && <small>{dating}</small>}
           <span class={line?.odd ? "odd" : ""}>{line?.text}</span>{" "}
           {line ? <small class="reason">{line.why}</small> : <small>{intro}</small>}
         </p>
