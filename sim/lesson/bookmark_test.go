@@ -8,8 +8,8 @@ import (
 
 func TestBookmarkAddsToTheModel(t *testing.T) {
 	const saoPaulo = 4 // is cut off from 2 s to 7 s
-	write := play.Action{Do: "put", At: 3000, Node: virginia, Key: "page", Value: "five", Bookmark: true}
-	read := play.Action{Do: "get", At: 4500, Node: saoPaulo, Key: "page", Bookmark: true}
+	write := play.Action{Do: "put", At: 4600, Node: virginia, Key: "page", Value: "five", Bookmark: true}
+	read := play.Action{Do: "get", At: 4700, Node: saoPaulo, Key: "page", Bookmark: true}
 	for _, tt := range []struct {
 		name, setting string
 		actions       []play.Action
