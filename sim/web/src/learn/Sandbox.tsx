@@ -118,7 +118,7 @@ function Comparison({ lesson, request }: { lesson: Lesson; request: Request }) {
   return (
     <>
       <Scroll>
-        <table class="comparison">
+        <table class="all-models">
           <thead>
             <tr>
               <td />

@@ -17,10 +17,10 @@ function positionOf({ started, busy, playing, time }: Recorded, line?: Line): st
 /** Shows the latest line at the cursor, or `intro` before the first one. It is always as high as the longest line. */
 export function Caption({ run, intro }: { run: Recorded; intro: string }) {
   const lines = useMemo(() => captionsOf(run), [run.recording]);
-  // A run may end long after its last event, whose line then has its own time.
+  // A run may end long after its last line, which then states its own time.
   const end = run.recording.duration;
   const last = lines.findLast((l) => l.at <= end);
-  const dating = last && duration(last.at) !== duration(end) ? `Last event, at ${duration(last.at)}: ` : "";
+  const dating = last && duration(last.at) !== duration(end) ? `At ${duration(last.at)}: ` : "";
   const spacers = useMemo(() => {
     const texts = lines.map((l) => `${l === last ? dating : ""}${l.odd ? "✗ " : ""}${l.text} ${l.why ?? ""}`);
     return [intro, ...texts].map((text) => <span data-text={text} />);
