@@ -99,7 +99,7 @@ function Links({ cluster, change }: Props) {
         they can.
       </p>
       <Scroll>
-        <table class="links">
+        <table class="link-delays">
           <thead>
             <tr>
               <th>from ↓ to →</th>

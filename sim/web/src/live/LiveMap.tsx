@@ -191,7 +191,7 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
               ? `Click a value to read it there. The scissors cut a region off, and ${crashing}.`
               : `Each box is a region with its nodes, as ${cluster.nodes[0].name} sees them. It cannot see the values of other nodes.`}
           </p>
-          <div class="layers">
+          <div class="hints">
             <p class={isSilent || hasProfile || !has("cluster") || reducedMotion() ? "idle" : ""}>
               The map replays each write in slow motion, so a read can be ahead of it.
             </p>

@@ -66,7 +66,7 @@ export function WholeValue({ value, name }: { value: Known; name: string }) {
   const binary = isBinary(value);
   const shown = binary ? Math.min(whole?.length ?? 0, maxHex) : knownBytes(value);
   return (
-    <div class="whole full">
+    <div class="preview full">
       {shown > 0 && <pre tabIndex={0}>{binary ? hex(whole!.subarray(0, shown)) : begins}</pre>}
       <p class="note">
         The value has {plural(bytes, "byte")}
