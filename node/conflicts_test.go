@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -139,7 +140,7 @@ func TestConflictKeepsBothValues(t *testing.T) {
 	nodes["b"].delete(t, at(11), "deletion")
 	nodes["a"].receive(t, at(12), "deletion")
 	got := nodes["a"].listed[0]
-	if want := (node.Excerpt{Bytes: 80, Prefix: strings.Repeat("é", 32)}); got.LoserExcerpt != want {
+	if want := (node.Excerpt{Bytes: 80, Prefix: strings.Repeat("é", 32), Part: node.Binary(strings.Repeat("é", 40))}); got.LoserExcerpt != want {
 		t.Errorf("LoserExcerpt = %+v, want %+v", got.LoserExcerpt, want)
 	}
 	if want := (node.Excerpt{Deleted: true}); got.WinnerExcerpt != want {
@@ -157,6 +158,37 @@ func TestConflictShowsWhereValuesDiffer(t *testing.T) {
 		got := nodes["a"].listed[0]
 		if len(got.LoserExcerpt.Prefix) != want || len(got.WinnerExcerpt.Prefix) != want {
 			t.Errorf("after %d equal bytes, the excerpts are %+v and %+v, want %d bytes", shared, got.LoserExcerpt, got.WinnerExcerpt, want)
+		}
+	}
+}
+
+func TestConflictKeepsSmallValueWholeAndLongOneWhereItDiffers(t *testing.T) {
+	for _, c := range []struct {
+		name, start, end string
+		offset, length   int
+	}{
+		{"1 KiB", strings.Repeat("x", 1023), "", 0, 1024},
+		{"binary", "\xff\x00", "\x80", 0, 4},
+		{"an early difference", "x", strings.Repeat("y", 5000), 0, 1024},
+		{"a difference at the end of the first KiB", strings.Repeat("x", 1023), "y", 959, 66},
+		{"a late difference", strings.Repeat("x", 3000), strings.Repeat("y", 3000), 2936, 1024},
+		{"characters of three bytes", strings.Repeat("€", 1000), "", 2934, 67},
+	} {
+		nodes := newTestNodes(t, "a", "b")
+		lost, won := c.start+"a"+c.end, c.start+"b"+c.end
+		nodes["a"].put(t, at(10), lost)
+		nodes["b"].put(t, at(11), won)
+		nodes["a"].receive(t, at(12), won)
+		text, err := json.Marshal(nodes["a"].listed[0].LoserExcerpt)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got node.Excerpt
+		if err := json.Unmarshal(text, &got); err != nil {
+			t.Fatal(err)
+		}
+		if want := lost[c.offset:][:c.length]; got.Offset != c.offset || string(got.Part) != want {
+			t.Errorf("%s: got %q at %d, want %q at %d", c.name, got.Part, got.Offset, want, c.offset)
 		}
 	}
 }

@@ -35,6 +35,8 @@ type HeldEntry struct {
 	Begins  string    `json:"begins"` // first bytes of the value
 	Expires time.Time `json:"expires,omitzero"`
 	Request string    `json:"request,omitempty"` // the write's RequestID
+	// MetadataBytes is the length of the metadata.
+	MetadataBytes int `json:"metadata_bytes,omitempty"`
 	// Original is the write of a client that the entry repeats, if the entry was restored from a
 	// backup.
 	Original *Write `json:"original,omitempty"`

@@ -64,6 +64,7 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		Through:  formatTimestamp(e.Context.Through),
 		Doubtful: !e.Context.MaybeThrough.IsZero(),
 	}
+	held.MetadataBytes = len(e.Metadata)
 	if e.Restored != nil {
 		held.Original = new(s.describeWrite(v, e.Restored.Original))
 	}
