@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import test from "node:test";
-import { button, field, look, open, press, sees, select } from "./harness.js";
+import { button, field, freeAddress, look, onMap, open, press, sees, select, start } from "./harness.js";
 import { answer, card, chaos, dev } from "./live.js";
 
 /** JavaScript would round it, so it is sent without its quotes. */
@@ -33,6 +33,12 @@ async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height:
 }
 
 const shows = (page, value) => page.waitForFunction((want) => document.querySelector(".editor textarea")?.value === want, value);
+
+async function assertInView(page, control) {
+  const box = await control.boundingBox();
+  const sheet = await page.locator(".sheet:popover-open").boundingBox();
+  assert(box.y > sheet.y && box.y + box.height < sheet.y + sheet.height, `the control is at ${box.y}`);
+}
 
 async function writeKey(sheet, key) {
   await press(sheet, "Write key");
@@ -74,6 +80,46 @@ test("a write changes only the fields that the user has changed", async (t) => {
   await field(sheet, "Metadata as JSON").fill('{"type":"png"}');
   await writeKey(sheet, "image");
   assert.deepEqual(await stored("image"), { value: image, metadata: '{"type":"png"}', expiration: 0 });
+});
+
+test("a file replaces a binary value, which keeps its metadata", async (t) => {
+  const { page, sheet, stored } = await openKeys(t, [
+    { key: "image", value: "iVBOR/8A", base64: true, metadata: { type: "png" } },
+    { key: "later", value: "x" },
+  ]);
+  await button(sheet, "image").press("Enter");
+  await sees(sheet, "Binary data cannot be edited here.");
+  await page.keyboard.press("Tab");
+  assert(await field(sheet, "Name").evaluate((e) => e === document.activeElement), "Tab leads through the list");
+  const buffer = Buffer.of(0, 0xfe, 13, 10);
+  await sheet.getByLabel("Replace it with a file").setInputFiles({ name: "new.png", mimeType: "image/png", buffer });
+  await sees(sheet, "00 fe 0d 0a");
+  await look(page, "keys-upload");
+  await writeKey(sheet, "image");
+  assert.deepEqual(await stored("image"), { value: buffer, metadata: '{"type":"png"}', expiration: 0 });
+});
+
+test("a deletion names a value that the editor has not shown", async (t) => {
+  const { page, sheet, put, stored } = await openKeys(t, [{ key: "a", value: "first" }]);
+  const pressDelete = () => press(sheet, "Delete key");
+  await press(sheet, "a");
+  await shows(page, "first");
+  assert.equal(await answer(page, pressDelete, false), "Delete “a” in every region?");
+  await sheet.getByText("Waiting for").waitFor({ state: "detached" });
+  await put([{ key: "a", value: "theirs" }]);
+  assert.match(await answer(page, pressDelete, false), /^“a” has changed at us-east-1, and has the value theirs\. Delete/);
+  assert.equal(String((await stored("a")).value), "theirs");
+});
+
+test("the form asks before it removes a key's metadata and TTL", async (t) => {
+  const { page, stored } = await openKeys(t, [{ key: "hello", value: "old", metadata: { a: 1 }, expiration_ttl: 3600 }]);
+  await page.keyboard.press("Escape");
+  await field(page, "Value").fill("new");
+  const pressWrite = () => press(page, "Write");
+  assert.match(await answer(page, pressWrite, false), /^“hello” has metadata and a TTL at us-east-1/);
+  assert.equal((await stored("hello")).metadata, '{"a":1}');
+  await answer(page, pressWrite);
+  await sees(onMap(page, "us-east"), "new");
 });
 
 test("nothing is overwritten or discarded without a question", async (t) => {
@@ -149,19 +195,21 @@ for (const viewport of [
     await press(sheet, "Next keys");
     await press(sheet, "lead");
     await sees(sheet, "The value has 100,000 bytes. These are the first 65,536.");
+    await sees(sheet, "A text of more than 64 KiB cannot be edited here.");
+    await assertInView(page, button(sheet, "Write key"));
+    await look(page, `keys-long-${viewport.width}`);
     await press(sheet, "Previous keys");
     await button(sheet, "␣lead").waitFor();
     await press(sheet, names[30]);
     await shows(page, names[30]);
-    const box = await button(sheet, "Write key").boundingBox();
-    const top = (await page.locator(".sheet:popover-open").boundingBox()).y;
-    assert(box.y > top && box.y + box.height < viewport.height, `the button is at ${box.y}`);
+    await assertInView(page, button(sheet, "Write key"));
     await look(page, `keys-${viewport.width}`);
   });
 }
 
 test("a profile does not hide the user's own change", async (t) => {
-  const { page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { flags: ["--profile", "workers-kv"] });
+  const { page, sheet, notes, send } = await openKeys(t, [{ key: "k", value: "old" }]);
+  await send("PUT", `${notes}/profile`, { profile: "workers-kv" }); // only now, or the list would lack “k”
   const writableAgain = Date.now() + 1000; // the profile refuses a second write to a key within a second
   await press(sheet, "New key");
   await field(sheet, "Name").fill("fresh");
@@ -229,4 +277,75 @@ test("changes from elsewhere lead to a question, and a TTL is never cut short", 
   assert.equal(String((await stored("x")).value), "precious");
   await press(sheet, "List again");
   assert.equal(await field(sheet, "The content that you have not written").inputValue(), "draft");
+});
+
+test("after a write, Keys still shows what a plain read returns", async (t) => {
+  const { cluster, page, sheet } = await openKeys(t, [{ key: "other", value: "x" }], { flags: ["--profile", "workers-kv"] });
+  const bookmarks = [];
+  page.on("request", (request) => bookmarks.push(request.headers()["hearsay-bookmark"] ?? []));
+  await press(sheet, "New key");
+  await field(sheet, "Name").fill("page");
+  await field(sheet, "Content").fill("v1");
+  await writeKey(sheet, "page");
+  await sees(sheet, "Under the profile workers-kv, a list can lag");
+
+  const at = (region) => `${cluster.regions[region].nodes[0].api}/page`;
+  const headers = { "X-KV-Namespace": "notes", "Hearsay-Write": "all" };
+  assert.equal(await (await fetch(at(0), { headers })).text(), "v1"); // fills the cache
+  let response;
+  do response = await fetch(at(1), { method: "PUT", headers, body: "v2" });
+  while (response.status === 429); // the profile refuses a second write to a key within a second
+  assert(response.ok);
+  await press(sheet, "List again");
+  await sees(sheet, "us-east-1 has a newer write, which the profile hides from reads.");
+  await shows(page, "v1");
+  await look(page, "keys-profile");
+  assert.deepEqual(bookmarks.flat(), []);
+});
+
+test("Keys goes on after a restart that loses the data, and after a crash", async (t) => {
+  const address = await freeAddress();
+  const run = () => start(t, "dev", "--listen", address, "--regions", 1, "--nodes-per-region", 1);
+  const first = await run();
+  const put = (cluster, key) =>
+    fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body: "x", headers: { "X-KV-Namespace": "notes" } });
+  const page = await open(t, first.page, { expected: /ERR_|status of (404|50[03])/ });
+  await press(page, "Keys");
+  const sheet = card(page, "Keys");
+  await sees(sheet, "us-east-1 has no namespaces.");
+  await put(first, "before");
+  await press(sheet, "List again");
+  await press(sheet, "before");
+  await field(sheet, "Content").fill("mine");
+  await writeKey(sheet, "before");
+  await page.keyboard.press("Escape");
+
+  await first.stop();
+  const second = await run();
+  await put(second, "after");
+  await press(page, "Keys");
+  await press(sheet, "after");
+  await shows(page, "x");
+
+  await chaos(second, "crash", "us-east-1", "--for", "1h");
+  await sees(sheet, /us-east-1 is down|No node is ready/);
+  await chaos(second, "heal");
+  await shows(page, "x");
+  assert.equal(await sheet.getByRole("alert").count(), 0);
+});
+
+test("a namespace beyond the first page of 1,000 can be chosen", async (t) => {
+  const { page, sheet, notes, send } = await openKeys(t, [{ key: "k", value: "x" }]);
+  const all = notes.slice(0, notes.lastIndexOf("/"));
+  const titles = Array.from({ length: 1000 }, (_, i) => `a${i}`);
+  const create = async () => {
+    while (titles.length > 0) await send("POST", all, { title: titles.pop() }, "local");
+  };
+  await Promise.all(Array.from({ length: 20 }, create));
+  await press(sheet, "List again");
+  await sheet.getByRole("option", { name: "a999", exact: true }).waitFor({ state: "attached" });
+  assert.equal(await field(sheet, "Namespace").getByRole("option").count(), 1001);
+  await select(sheet, "Namespace", "notes");
+  await press(sheet, "k");
+  await shows(page, "x");
 });

@@ -48,6 +48,44 @@ test("a read and a conflict show where two long values differ, and lead to all o
   assert.equal(await wholeValue(page, button(reads, /^xxx/)), long);
 });
 
+test("a conflict has a small value whole, and a long one where it differs", async (t) => {
+  const cluster = await dev(t, 2);
+  const page = await open(t, cluster.page, { viewport: { width: 1280, height: 720 } });
+  await write(page, "us-east", "first");
+  await sees(page, "It reached every node");
+  await chaos(cluster, "isolate", "eu-west", "--for", "1h");
+  const profile = (name, city) => JSON.stringify({ name, about: "Likes tea. ".repeat(10), city });
+  const cart = (coupon) => JSON.stringify({ items: "é lamp, ".repeat(170), coupon });
+  const pairs = {
+    profile: [profile("Ann", "Oslo"), profile("Ben", "Rome")],
+    cart: [cart("SPRING"), cart("WINTER")],
+    image: [Uint8Array.of(0x89, 0x50, 0xff, 1, 2, 3), Uint8Array.of(0x89, 0x50, 0xfe, 1, 2, 3)],
+    url: ["https://example.com/products", "https://example.com/products/"],
+  };
+  for (const [key, values] of Object.entries(pairs)) {
+    for (const [region, body] of values.entries())
+      await fetch(`${cluster.regions[region].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": "notes" } });
+  }
+  await press(page, "Heal all");
+  const conflicts = card(page, "Conflicts");
+  assert.equal(await wholeValue(page, button(conflicts, /^…"Ann/)), pairs.profile[0]);
+  await sees(conflicts, '…"SPRING"} lost to …"WINTER"}');
+  await sees(conflicts, "(binary: …ff 01 02…) lost to (binary: …fe 01 02…)");
+  await sees(conflicts, "…ducts lost to …ducts/");
+  await look(page, "live-conflicts");
+  await press(conflicts, '…"SPRING"}');
+  await sees(page.getByRole("dialog"), /that follow the first 1,4\d\d\. The record of the conflict has no more of it\./);
+  await look(page, "live-lost-part");
+  await page.keyboard.press("Escape");
+
+  await press(page, "Replicas");
+  const chip = card(page, "Replicas").getByTitle("Show the whole value").first();
+  await chip.click();
+  await press(page.getByRole("dialog"), "Close");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  await chip.and(page.locator(":focus")).waitFor();
+});
+
 test("binary and empty values are named, on the map and in a read", async (t) => {
   const cluster = await dev(t, 2);
   const page = await open(t, cluster.page);
@@ -90,6 +128,7 @@ test("the page delays the messages to a region", async (t) => {
   await press(page, "Faults");
   await select(page, "To", "eu-west");
   await press(page, "Delay");
+  await button(page, "Replace the delay").waitFor();
   await says(page, "Injected: net.delay 2s from us-east, ap-northeast to eu-west.");
   await page.keyboard.press("Escape");
   await field(page, "Value").fill("slow");

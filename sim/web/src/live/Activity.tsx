@@ -7,7 +7,7 @@ import { has } from "../features";
 import { count } from "../format";
 import { clamp } from "../map/layout";
 import { nodesOf, type Cluster } from "./cluster";
-import { figuresOf, span, type Figures, type History } from "./history";
+import { figuresOf, maxEvents, span, type Figures, type History } from "./history";
 
 /** A y axis reaches at least its `to`, so that the noise of a quiet cluster does not fill a chart. */
 const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[] = [
@@ -92,6 +92,7 @@ export function EventLog({ history: { events } }: { history: History }) {
           ))}
         </ol>
       )}
+      {events.length === maxEvents && <p class="note">These are the latest {maxEvents}.</p>}
     </Card>
   );
 }

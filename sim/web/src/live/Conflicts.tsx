@@ -4,9 +4,10 @@ import { Card, Problem } from "../controls";
 import { has } from "../features";
 import { duration } from "../format";
 import type { Loaded } from "../hooks";
-import { byVersion, describeKey, get, writerOf, type Conflict, type Update } from "./api";
+import { byVersion, describeKey, fromBase64, get, writerOf, type Conflict, type Update } from "./api";
 import { msBetween } from "./cluster";
 import { colourOf } from "./colours";
+import { excerptOf } from "./excerpt";
 import { NoValue, Value } from "./Value";
 
 const shown = 10;
@@ -25,8 +26,14 @@ export async function fetchConflicts(): Promise<Conflict[]> {
     .reverse();
 }
 
+/** There is no `part` of a large value, nor from a node of an earlier release. */
+const knownOf = ({ bytes, begins, part, offset }: Update) =>
+  part ? excerptOf(fromBase64(part), bytes, offset) : { bytes, begins };
+
 function Side({ update, other }: { update: Update; other: Update }) {
-  return update.deleted ? <NoValue text="deleted" /> : <Value value={update} others={[other]} colour={colourOf(update, [other])} />;
+  if (update.deleted) return <NoValue text="deleted" />;
+  const value = { ...knownOf(update), isPast: true };
+  return <Value value={value} others={[knownOf(other)]} colour={colourOf(update, [other])} />;
 }
 
 /** A node reports no gap if it cannot tell the order, as for the write of a removed node. */

@@ -53,7 +53,7 @@ function NodeFault({ cluster, change }: Props) {
 }
 
 /** Delays the messages that reach a region. By default that is all of them, because writes go around a single slow link. */
-function Delay({ cluster: { regions }, change }: Props) {
+function Delay({ cluster: { regions, faults }, change }: Props) {
   const everywhere = "all other regions";
   const [to, setTo] = useState(regions.at(-1)!);
   const [chosen, setFrom] = useState(everywhere);
@@ -67,7 +67,7 @@ function Delay({ cluster: { regions }, change }: Props) {
       <Select label="Messages from" options={[everywhere, ...others]} value={isOne ? chosen : everywhere} set={setFrom} />
       <Select label="To" options={regions} value={to} set={setTo} />
       <Select label="Delay for 10 minutes" options={delays} value={by} set={setBy} />
-      <button>Delay</button>
+      <button>{faults.some((f) => f.id === id) ? "Replace the delay" : "Delay"}</button>
     </Form>
   );
 }

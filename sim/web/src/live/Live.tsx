@@ -12,7 +12,7 @@ import { fetchCluster, isReady, otherFaults, type Cluster, type Node } from "./c
 import { Conflicts, fetchConflicts } from "./Conflicts";
 import { ExperimentPanel, useDismissal } from "./Experiment";
 import { Faults } from "./Faults";
-import { observe, some } from "./history";
+import { lookAway, observe, some } from "./history";
 import { Keys } from "./keys/Keys";
 import { LiveMap } from "./LiveMap";
 import { Nodes } from "./Nodes";
@@ -21,7 +21,7 @@ import { read, Read, type Reading } from "./Read";
 import { fetchReplicas, profileOf, Replicas } from "./Replicas";
 import { Sheet } from "./Sheet";
 import { choose, enterRun, follow, isBusy, noSubject, release, type Choice, type Subject } from "./subject";
-import { Inspect, ValueDialog, type Known } from "./Value";
+import { Inspector } from "./Value";
 import { firstKey, Spread, WriteForm } from "./Write";
 import "./live.css";
 
@@ -47,15 +47,11 @@ function headline(cluster: Cluster): string {
   return sentences.join(" ");
 }
 
-export function Live() {
-  const [inspected, inspect] = useState<Known>();
-  return (
-    <Inspect.Provider value={inspect}>
-      <Console />
-      {inspected && <ValueDialog value={inspected} close={() => inspect(undefined)} />}
-    </Inspect.Provider>
-  );
-}
+export const Live = () => (
+  <Inspector>
+    <Console />
+  </Inspector>
+);
 
 function Console() {
   const watched = useRef(noSubject);
@@ -81,6 +77,15 @@ function Console() {
   const history = useMemo(() => value && observe(value.cluster), [value]);
   const [dismissed, dismiss] = useDismissal(value?.cluster.experiment);
   const ownRun = useOwnRun(value?.cluster.experiment);
+
+  useEffect(() => {
+    document.addEventListener("visibilitychange", lookAway);
+    return () => {
+      document.removeEventListener("visibilitychange", lookAway);
+      lookAway();
+    };
+  }, []);
+  useEffect(() => void (error && lookAway()), [error]);
 
   // An old result would seem to be about the new write or key.
   useEffect(() => setReading(undefined), [bookmark, JSON.stringify(value?.subject)]);
@@ -171,7 +176,9 @@ function Console() {
               <div class="spread subject">
                 <h3 title={subject.key}>{describeKey(subject)}</h3>
                 <Sheet name="Replicas">
-                  <Replicas key={JSON.stringify(subject)} cluster={cluster} replicas={replicas} subject={subject} />
+                  <Inspector>
+                    <Replicas key={JSON.stringify(subject)} cluster={cluster} replicas={replicas} subject={subject} />
+                  </Inspector>
                 </Sheet>
               </div>
               <Spread cluster={cluster} replicas={replicas} spoken={quiet || choice === "written"} />

@@ -6,9 +6,9 @@ import { messageOf } from "../format";
 import { kv, newestOf, writerOf, type Entry, type Key } from "./api";
 import { staleness, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
-import { excerptOf } from "./excerpt";
+import { excerptOf, type Known } from "./excerpt";
 import { fetchReplicas, Held } from "./Replicas";
-import { NoValue, Value, type Known } from "./Value";
+import { NoValue, Value } from "./Value";
 import { readValue } from "./values";
 
 /** The code of the REST API for a bookmark that the node cannot honour in time. */
@@ -37,7 +37,7 @@ export async function read(cluster: Cluster, node: Node, subject: Key, bookmark?
   if (!namespace) return { node: node.name, error: "has nothing to read yet. Write a key first." };
   try {
     const { stored, version, staleness } = await readValue(`${node.admin}${kv}/namespaces/${namespace}`, subject.key, bookmark);
-    const value = stored && { ...excerptOf(stored.bytes), whole: stored.bytes };
+    const value = stored && excerptOf(stored.bytes);
     const newest = newestOf(all.map((r) => r.holds));
     const isMissed = newest && newest.write.version > version && (stored || newest.state === "live");
     return { node: node.name, result: { value, version, staleness, missed: isMissed ? newest : undefined } };
@@ -82,6 +82,8 @@ export function Read({ reading, withBookmark, setWithBookmark }: Props) {
   );
 }
 
+const gone = { deleted: "the deletion", expired: "an expired write" };
+
 function Outcome({ node, result, error }: Reading) {
   if (error) return <p>{`${node} ${error}`}</p>;
   if (!result) return <p>Waiting for {node} …</p>;
@@ -94,7 +96,8 @@ function Outcome({ node, result, error }: Reading) {
       </p>
       {missed && (
         <p>
-          <b class="bad">Stale:</b> it missed <Held entry={missed} others={value ? [value] : []} /> from{" "}
+          <b class="bad">Stale:</b> it missed{" "}
+          {missed.state === "live" ? <Held entry={missed} others={value ? [value] : []} /> : gone[missed.state]} from{" "}
           <span class="name">{writerOf(missed.write)}.</span>
         </p>
       )}

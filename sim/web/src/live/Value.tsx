@@ -1,26 +1,32 @@
 // Shows the values of a live cluster: a few characters in a colour, which lead to the whole value.
 
-import { createContext } from "preact";
+import { createContext, type ComponentChildren } from "preact";
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Card } from "../controls";
 import { count, plural } from "../format";
 import { Value as Chip } from "../map/WorldMap";
-import type { Excerpt } from "./api";
-import { isBinary, knownBytes, label } from "./excerpt";
+import { hex, isBinary, knownBytes, label, type Known } from "./excerpt";
 
-/** As much as the page knows of a value. */
-export interface Known extends Excerpt {
-  /** All of its bytes, if the page has read them. */
-  whole?: Uint8Array<ArrayBuffer>;
+/** `isPast` is set for a value that the nodes may no longer have. */
+type Inspected = Known & { isPast?: boolean };
+
+const Inspect = createContext<(value: Inspected) => void>(() => {});
+
+/** Has the dialog that the values within it open. A sheet needs its own, because a dialog from outside would close it. */
+export function Inspector({ children }: { children: ComponentChildren }) {
+  const [inspected, inspect] = useState<Inspected>();
+  return (
+    <Inspect.Provider value={inspect}>
+      {children}
+      {inspected && <ValueDialog value={inspected} close={() => inspect(undefined)} />}
+    </Inspect.Provider>
+  );
 }
 
-/** Opens the dialog with a whole value. */
-export const Inspect = createContext<(value: Known) => void>(() => {});
-
 interface Props {
-  value: Known;
+  value: Inspected;
   /** The values from which the reader must be able to tell this one. */
-  others?: Excerpt[];
+  others?: Known[];
   colour: string;
   /** Is set within another button, which leads to the value itself. */
   inert?: boolean;
@@ -41,9 +47,7 @@ export function Value({ value, others, colour, inert }: Props) {
 export const NoValue = ({ text }: { text: string }) => <Chip text={text} />;
 
 /** The number of bytes of a binary value that its preview shows. */
-const maxHex = 256;
-
-const hex = (bytes: Uint8Array) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+const maxHex = 1024;
 
 function Download({ bytes, name }: { bytes: Uint8Array<ArrayBuffer>; name: string }) {
   const [url, setURL] = useState<string>();
@@ -61,24 +65,30 @@ function Download({ bytes, name }: { bytes: Uint8Array<ArrayBuffer>; name: strin
 }
 
 /** Shows the size of a value, a preview and a download. `name` is that of the file. */
-export function WholeValue({ value, name }: { value: Known; name: string }) {
-  const { bytes, begins, whole } = value;
+export function WholeValue({ value, name }: { value: Inspected; name: string }) {
+  const { bytes, begins, raw, offset = 0, isPast } = value;
   const binary = isBinary(value);
-  const shown = binary ? Math.min(whole?.length ?? 0, maxHex) : knownBytes(value);
+  const shown = binary ? Math.min(raw?.length ?? 0, maxHex) : knownBytes(value);
+  const place = offset > 0 ? `${count(shown)} that follow the first ${count(offset)}` : `first ${count(shown)}`;
+  function rest() {
+    if (raw?.length === bytes) return <Download bytes={raw} name={name} />;
+    if (shown >= bytes) return "";
+    return isPast
+      ? "The record of the conflict has no more of it."
+      : "While a node has it, a read there or Keys gives you all of it.";
+  }
   return (
     <div class="preview full">
-      {shown > 0 && <pre tabIndex={0}>{binary ? hex(whole!.subarray(0, shown)) : begins}</pre>}
+      {shown > 0 && <pre tabIndex={0}>{binary ? hex(raw!.subarray(0, shown)) : begins}</pre>}
       <p class="note">
         The value has {plural(bytes, "byte")}
-        {binary && " of binary data"}.{shown > 0 && shown < bytes && ` These are the first ${count(shown)}.`}{" "}
-        {whole && <Download bytes={whole} name={name} />}
-        {!whole && shown < bytes && "While a node has it, a read there or Keys gives you all of it."}
+        {binary && " of binary data"}.{shown > 0 && shown < bytes && ` These are the ${place}.`} {rest()}
       </p>
     </div>
   );
 }
 
-export function ValueDialog({ value, close }: { value: Known; close: () => void }) {
+function ValueDialog({ value, close }: { value: Inspected; close: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current!.showModal(), []);
   return (

@@ -3,9 +3,9 @@
 import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import { has } from "../features";
-import { duration, plural } from "../format";
+import { duration, list, plural } from "../format";
 import { recall, remember } from "../storage";
-import { kv, newestOf, send, writerOf, type Change, type Key } from "./api";
+import { brief, kv, newestOf, send, writerOf, type Change, type Entry, type Key } from "./api";
 import { isReady, linkOf, nodesOf, responds, travelTime, type Cluster, type Node } from "./cluster";
 import { colourOf } from "./colours";
 import { fetchReplica, Held, valuesOf, type ReplicasByNode } from "./Replicas";
@@ -14,15 +14,28 @@ import { writeValue } from "./values";
 /** The key that `hearsay dev` suggests for curl. The form always writes to its namespace. */
 export const firstKey: Key = { namespace: "notes", key: "hello" };
 
-/** Writes through the REST API of a node, as any client would. It creates the namespace if the node lacks it, and returns the bookmark. */
+/** Asks before a write removes the metadata or the TTL of an entry, for which the form has no fields. */
+function mayStrip(node: Node, { key }: Key, entry: Entry | null): boolean {
+  if (entry?.state !== "live") return true;
+  const extras = [entry.metadata_bytes ? "metadata" : [], entry.expires ? "a TTL" : []].flat();
+  const found = `“${brief(key)}” has ${list(extras)} at ${node.name}, which Keys would keep`;
+  return extras.length === 0 || confirm(`${found}. Write it without ${extras.length > 1 ? "them" : "that"}?`);
+}
+
+/**
+ * Writes through the REST API of a node, as any client would, unless the user declines. It creates the namespace if the
+ * node lacks it.
+ */
 async function write(node: Node, key: Key, value: string) {
   const namespaces = `${node.admin}${kv}/namespaces`;
-  let id = (await fetchReplica(node, key)).namespace;
+  const { namespace, holds } = await fetchReplica(node, key);
+  if (!mayStrip(node, key, holds)) return undefined;
+  let id = namespace;
   if (!id) {
     const created = await send("POST", namespaces, { title: key.namespace });
     id = (await created.json()).result.id;
   }
-  return writeValue(`${namespaces}/${id}`, key.key, { value: new Blob([value]) });
+  return writeValue(`${namespaces}/${id}`, key.key, { value: new TextEncoder().encode(value) });
 }
 
 const suggestionKey = "hearsay.suggestion";
@@ -53,7 +66,8 @@ export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
     watch({ ...firstKey, key });
     setNumber(number + 1);
     remember(suggestionKey, String(number + 1));
-    setBookmark(await write(node, { ...firstKey, key }, value));
+    const receipt = await write(node, { ...firstKey, key }, value);
+    if (receipt) setBookmark(receipt.bookmark);
   }
   return (
     <Form submit={() => change(submit)}>
@@ -100,6 +114,8 @@ export function Spread({ cluster, replicas, spoken }: SpreadProps) {
   const scale = Math.max(10, ...lanes.flatMap((l) => [l.ms ?? 0, 1.2 * (l.delay ?? 0)]));
   const percent = (ms = 0) => `${(100 * ms) / scale}%`;
 
+  const note = `Times are by the nodes’ clocks.${cluster.links.length > 0 ? " A tick marks the emulated delay." : ""}`;
+
   function absence() {
     if (!has("cluster")) return "This node does not have this key.";
     return someDown ? "No running node has this key." : "No node has this key.";
@@ -129,7 +145,7 @@ export function Spread({ cluster, replicas, spoken }: SpreadProps) {
         <p>{progress()}</p>
       </div>
       <div class="arrivals" tabIndex={0}>
-        <ol class="lanes" aria-label="Arrival times">
+        <ol class="lanes" aria-label="Arrival times" title={note}>
           {lanes.map(({ region, ms, state, delay }) => (
             <li key={region}>
               <span>{region}</span>
@@ -141,10 +157,7 @@ export function Spread({ cluster, replicas, spoken }: SpreadProps) {
             </li>
           ))}
         </ol>
-        <p class="note">
-          Times are by the nodes’ clocks.
-          {cluster.links.length > 0 && " A tick marks the emulated delay."}
-        </p>
+        <p class="note">{note}</p>
       </div>
     </>
   );

@@ -27,6 +27,8 @@ export async function send(method: string, path: string, body?: unknown): Promis
   return succeeded(await request(path, { method, ...json }));
 }
 
+export const fromBase64 = (text: string) => Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
+
 export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
 
 /** A key. `namespace` is the title of its namespace, not the id. */
@@ -95,6 +97,8 @@ export interface Entry extends Excerpt {
   state: "live" | "deleted" | "expired";
   from?: string;
   arrived?: string;
+  expires?: string;
+  metadata_bytes?: number;
 }
 export interface Provenance {
   namespace: string;
@@ -105,7 +109,12 @@ export interface Provenance {
   hidden?: boolean;
   shows?: Entry;
 }
-export type Update = Write & Excerpt & { deleted: boolean };
+export interface Update extends Write, Excerpt {
+  deleted: boolean;
+  /** Up to 1 KiB of the value from `offset` on, in base64. */
+  part?: string;
+  offset?: number;
+}
 export interface Conflict {
   title: string;
   key: string;

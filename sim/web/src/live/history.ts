@@ -12,7 +12,7 @@ export const maxEvents = 200;
 /** The least and the most seconds that a sample covers. After a longer pause, as in a hidden tab, the charts have a gap. */
 const shortest = 1;
 const longest = 10;
-/** If two states are more seconds apart than this, the page has been hidden or on another tab. */
+/** An event is late if the page has looked away between two states that are more seconds apart than this. */
 const longestPoll = 3;
 
 /** The activity of the nodes during the `seconds` before `at`, which is in ms since the epoch. */
@@ -42,6 +42,12 @@ let history: History = { samples: [], events: [] };
 let previous: Cluster | undefined; // the latest state
 let sampled: Cluster | undefined; // the state at the end of the latest sample
 let lastId = 0;
+let lookedAway = 0; // in ms since the epoch
+
+/** Notes a break in the polls: the page is hidden, shows another tab, or gets no response. A slow poll is none. */
+export function lookAway() {
+  lookedAway = Date.now();
+}
 
 /** Adds the current state of the cluster, and returns the history. */
 export function observe(now: Cluster): History {
@@ -53,7 +59,8 @@ export function observe(now: Cluster): History {
     samples = [...samples.filter((s) => s.at >= at - 1000 * span && s.at < at), { at, seconds, nodes }];
     sampled = now;
   }
-  const late = previous !== undefined && at - previous.seen.getTime() > 1000 * longestPoll;
+  const before = previous?.seen.getTime() ?? at;
+  const late = lookedAway >= before && at - before > 1000 * longestPoll;
   const found = changes(previous, now).map(([text, bad]) => ({
     id: ++lastId,
     at: now.seen,

@@ -1,6 +1,6 @@
 // Reads and writes single values through the REST API of one node, as any client would.
 
-import { failureOf, request, succeeded } from "./api";
+import { failureOf, fromBase64, request, succeeded } from "./api";
 
 /** The codes of the REST API for a key and for a namespace that does not exist. */
 const notFound = [10009, 10013];
@@ -21,21 +21,16 @@ function pathOf(namespace: string, key: string): string {
   return `${namespace}/values/${encodeURIComponent(key)}`;
 }
 
-export const withBookmark = (bookmark?: string): Record<string, string> =>
-  bookmark ? { "Hearsay-Bookmark": bookmark } : {};
-
-const fromBase64 = (text: string) => new TextDecoder().decode(Uint8Array.from(atob(text), (c) => c.charCodeAt(0)));
-
 /** Returns the value, unless the node has none. The error of a refused read has the code of the REST API as its cause. */
 export async function readValue(namespace: string, key: string, bookmark?: string) {
   const response = await request(pathOf(namespace, key), {
-    headers: { "Hearsay-Metadata": "true", ...withBookmark(bookmark) },
+    headers: { "Hearsay-Metadata": "true", ...(bookmark && { "Hearsay-Bookmark": bookmark }) },
   });
   const header = (name: string) => response.headers.get(name) ?? "";
   let stored: Stored | undefined;
   if (response.ok) {
     const bytes = new Uint8Array(await response.arrayBuffer());
-    const metadata = fromBase64(header("Hearsay-Metadata"));
+    const metadata = new TextDecoder().decode(fromBase64(header("Hearsay-Metadata")));
     stored = {
       bytes,
       metadata: metadata === "null" ? "" : metadata,
@@ -55,23 +50,28 @@ export async function readValue(namespace: string, key: string, bookmark?: strin
 }
 
 export interface Put {
-  value: Blob;
+  value: Uint8Array<ArrayBuffer>;
   metadata?: string;
   expiry?: { expiration: string } | { expiration_ttl: string };
 }
 
-async function bookmarkOf(response: Promise<Response>) {
-  return (await succeeded(await response)).headers.get("Hearsay-Bookmark") ?? undefined;
+/** What the response to a write or a deletion says. */
+export interface Receipt {
+  version: string;
+  bookmark?: string;
 }
 
-/** Returns the bookmark of the write. */
+async function receiptOf(response: Promise<Response>): Promise<Receipt> {
+  const { headers } = await succeeded(await response);
+  return { version: headers.get("Hearsay-Version") ?? "", bookmark: headers.get("Hearsay-Bookmark") ?? undefined };
+}
+
 export function writeValue(namespace: string, key: string, { value, metadata, expiry }: Put) {
   const body = new FormData();
-  body.set("value", value); // a form would change the line breaks of a string
+  body.set("value", new Blob([value])); // a form would change the line breaks of a string
   if (metadata) body.set("metadata", metadata);
-  return bookmarkOf(request(`${pathOf(namespace, key)}?${new URLSearchParams(expiry)}`, { method: "PUT", body }));
+  return receiptOf(request(`${pathOf(namespace, key)}?${new URLSearchParams(expiry)}`, { method: "PUT", body }));
 }
 
-/** Returns the bookmark of the deletion. */
 export const deleteValue = (namespace: string, key: string) =>
-  bookmarkOf(request(pathOf(namespace, key), { method: "DELETE" }));
+  receiptOf(request(pathOf(namespace, key), { method: "DELETE" }));

@@ -3,14 +3,14 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Form, Input, Problem } from "../../controls";
 import { useLoad } from "../../hooks";
-import { brief } from "../api";
+import { brief, type Entry } from "../api";
 import { excerptOf } from "../excerpt";
 import { describeEntry, fetchReplica } from "../Replicas";
 import { WholeValue } from "../Value";
-import { deleteValue, readValue, writeValue } from "../values";
-import { fieldsOf, minTTL, putOf, type Edits } from "./draft";
+import { deleteValue, readValue, writeValue, type Receipt, type Stored } from "../values";
+import { fieldsOf, minTTL, putOf, storedBy, whyNotText, type Edits } from "./draft";
 import type { Replica } from "./KeyList";
-import { currentState, goTo, keepBookmark, update, useAttempt, written, type State } from "./state";
+import { currentState, goTo, update, useAttempt, written, type State } from "./state";
 
 const unixTime = () => Date.now() / 1000;
 
@@ -19,58 +19,61 @@ interface Props {
   /** The name of the key, or "" for a new one. */
   opened: string;
   edits: Edits;
-  changed: () => void;
+  /** Is called after the user has written or deleted a key. */
+  changed: (key: string, exists: boolean) => void;
   readOnly: boolean;
 }
 
-export function KeyEditor({
-  replica: { node, id, path, bookmark, reloads },
-  opened,
-  edits,
-  changed,
-  readOnly,
-}: Props) {
-  const load = async (key: string, seen?: string) => ({
-    opened: key,
-    at: unixTime(),
-    read: key ? await readValue(path, key, seen) : undefined,
-  });
-  const { value: fetched, error } = useLoad(() => load(opened, bookmark), [opened, reloads]);
+export function KeyEditor({ replica: { node, id, path, reloads }, opened, edits, changed, readOnly }: Props) {
+  const { value: fetched, error } = useLoad(
+    async () => ({ opened, at: unixTime(), read: opened ? await readValue(path, opened) : undefined }),
+    [opened, reloads],
+  );
   // After a write, the form must not return to the old value until the next reload, because an edit would build on it.
-  const [readBack, setReadBack] = useState<typeof fetched>();
-  const loaded = readBack && readBack.at > (fetched?.at ?? 0) ? readBack : fetched;
+  const [own, setOwn] = useState<typeof fetched>();
+  const loaded = own && own.at > (fetched?.at ?? 0) ? own : fetched;
   const [attempt, problem, isPending] = useAttempt();
   const [done, setDone] = useState<{ key: string; version?: string; text: string }>();
   const section = useRef<HTMLElement>(null);
   const isLoaded = loaded?.opened === opened;
   useLayoutEffect(() => section.current!.scrollIntoView({ block: "nearest" }), [isLoaded, problem]);
+  // The rest of the list is between a key and its editor, which would take many presses of Tab.
+  useLayoutEffect(() => {
+    if (document.activeElement?.closest(".keys")) section.current!.focus({ preventScroll: true });
+  }, [opened]);
 
   const read = isLoaded ? loaded.read : undefined;
   const stored = read?.stored;
   const fields = { ...fieldsOf(opened, stored, loaded?.at ?? 0), ...edits };
   // The first change notes which write it is based on, because a later reload must not excuse overwriting another.
-  const edit = (change: Edits) => update({ edits: { version: read?.version, ...edits, ...change } });
+  const edit = (change: Edits) => update({ edits: { version: read?.version, ...currentState().edits, ...change } });
+
+  const upload = (file?: File) => file && attempt(async () => edit({ upload: new Uint8Array(await file.arrayBuffer()) }));
+  const fixed = edits.upload ?? (fields.value === undefined ? stored!.bytes : undefined);
+
+  /** Returns the node's entry for a key, and whether it is the one that the editor has shown. */
+  async function current(key: string) {
+    const { holds } = await fetchReplica(node, { namespace: id, key });
+    return { holds, isSeen: key === opened && holds?.write.version === (edits.version ?? read?.version) };
+  }
+  const unseen = (key: string, holds: Entry) =>
+    `“${brief(key)}” ${key === opened ? "has changed" : "already exists"} at ${node.name}, and has the value ${describeEntry(holds)}.`;
 
   /** Asks before a write replaces a value that the user has not seen. */
   async function mayReplace(key: string) {
-    const { holds } = await fetchReplica(node, { namespace: id, key });
-    const isSeen = key === opened && holds?.write.version === (edits.version ?? read?.version);
+    const { holds, isSeen } = await current(key);
     if (isSeen) return true;
     if (holds?.state !== "live")
       return key !== opened || !stored || confirm(`“${brief(key)}” no longer exists at ${node.name}. Create it again?`);
-    const other = `“${brief(key)}” ${key === opened ? "has changed" : "already exists"} at ${node.name}`;
-    return confirm(
-      `${other}, and has the value ${describeEntry(holds)}. Replace that value, its metadata and its TTL?`,
-    );
+    return confirm(`${unseen(key, holds)} Replace that value, its metadata and its TTL?`);
   }
-  /** Shows the result of a write that began in the state `before`, and has returned the bookmark `seen`. */
-  async function finish(before: State, key: string, seen: string | undefined, text: string) {
-    keepBookmark(node.name, seen);
-    const after = await load(key, seen).catch(() => undefined); // the reload reports an error
-    if (currentState().visit === before.visit) setReadBack(after);
-    written(before, key, after?.read?.version);
-    setDone({ key, version: after?.read?.version, text });
-    changed();
+  /** Shows the result of a write that began in the state `before`. A deletion has no `result`. */
+  function finish(before: State, key: string, { version }: Receipt, result: Stored | undefined, text: string) {
+    if (currentState().visit === before.visit)
+      setOwn({ opened: key, at: unixTime(), read: { stored: result, version, staleness: 0, hidden: false } });
+    written(before, key, version);
+    setDone({ key, version, text });
+    changed(key, result !== undefined);
   }
   async function write() {
     const { key } = fields;
@@ -81,30 +84,48 @@ export function KeyEditor({
     if (stored && key !== opened) sentences.push(`“${brief(opened)}” still exists.`);
     if (edits.ttl === undefined && put.expiry && "expiration_ttl" in put.expiry)
       sentences.push(`It now expires in ${minTTL} s, because a write needs at least that TTL.`);
-    await finish(before, key, await writeValue(path, key, put), sentences.join(" "));
+    const receipt = await writeValue(path, key, put);
+    finish(before, key, receipt, storedBy(put, unixTime()), sentences.join(" "));
   }
   async function remove() {
-    if (confirm(`Delete “${brief(opened)}” in every region?`))
-      await finish(currentState(), opened, await deleteValue(path, opened), `Deleted “${brief(opened)}” at ${node.name}.`);
+    const before = currentState();
+    const { holds, isSeen } = await current(opened);
+    const question =
+      holds?.state === "live" && !isSeen
+        ? `${unseen(opened, holds)} Delete that value in every region?`
+        : `Delete “${brief(opened)}” in every region?`;
+    if (!confirm(question)) return;
+    finish(before, opened, await deleteValue(path, opened), undefined, `Deleted “${brief(opened)}” at ${node.name}.`);
+  }
+  function close() {
+    const listed = section.current!.parentElement!.querySelector<HTMLElement>(".keys [aria-pressed=true]");
+    goTo({ key: undefined });
+    if (currentState().key === undefined) listed?.focus();
   }
 
   function status() {
     if (isPending) return `Waiting for ${node.name} …`;
-    if (done?.key === opened && done.version === read?.version && Object.keys(edits).length === 0) return done.text;
     if (read?.hidden) return `${node.name} has a newer write, which the profile hides from reads.`;
+    if (done?.key === opened && done.version === read?.version && Object.keys(edits).length === 0) return done.text;
     if (read && !stored) return `${node.name} does not have this key.`;
     return stored?.expiration ? `The key expires on ${new Date(1000 * stored.expiration).toLocaleString()}.` : "";
   }
   return (
-    <section ref={section} class="stack editor" aria-label="Key">
+    <section ref={section} class="stack editor" aria-label="Key" tabIndex={-1}>
       {isLoaded && (
         <Form submit={() => readOnly || attempt(write)}>
           <Input label="Name" value={fields.key} set={(key) => edit({ key })} required />
           <Input label="TTL in seconds" value={fields.ttl} set={(ttl) => edit({ ttl })} />
-          {fields.value === undefined ? (
-            <WholeValue value={{ ...excerptOf(stored!.bytes), whole: stored!.bytes }} name={opened} />
+          {fixed ? (
+            <WholeValue value={excerptOf(fixed)} name={opened} />
           ) : (
-            <Text label="Content" rows={4} value={fields.value} set={(value) => edit({ value })} readOnly={readOnly} />
+            <Text label="Content" rows={4} value={fields.value!} set={(value) => edit({ value })} readOnly={readOnly} />
+          )}
+          {fixed && !readOnly && (
+            <label class="field full">
+              {edits.upload ? "This file is not written yet." : whyNotText(fixed)} Replace it with a file
+              <input key={`${opened} ${read?.version}`} type="file" onChange={(e) => upload(e.currentTarget.files?.[0])} />
+            </label>
           )}
           <Text
             label="Metadata as JSON"
@@ -119,7 +140,7 @@ export function KeyEditor({
               Delete key
             </button>
           )}
-          <button type="button" onClick={() => goTo({ key: undefined })}>
+          <button type="button" onClick={close}>
             Close the key
           </button>
         </Form>

@@ -4,7 +4,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import { Problem, Select } from "../../controls";
 import { useLoad } from "../../hooks";
 import { brief, get, isRunning, kv, type Key } from "../api";
-import { isReady, type Cluster } from "../cluster";
+import { isReady, responds, type Cluster } from "../cluster";
 import { KeyEditor } from "./KeyEditor";
 import { KeyList } from "./KeyList";
 import { NamespaceButtons, type Namespace } from "./NamespaceButtons";
@@ -13,6 +13,17 @@ import "./keys.css";
 
 /** How the titles begin that `hearsay chaos run` gives to its namespaces. */
 const experimentPrefix = "experiment-";
+
+async function fetchNamespaces(path: string): Promise<Namespace[]> {
+  const all: Namespace[] = [];
+  for (let page = 1; ; page++) {
+    const { result, result_info } = await get<{ result: Namespace[]; result_info: { total_pages: number } }>(
+      `${path}?order=title&per_page=1000&page=${page}`,
+    );
+    all.push(...result);
+    if (page >= result_info.total_pages) return all;
+  }
+}
 
 interface Props {
   cluster: Cluster;
@@ -30,14 +41,22 @@ export function Keys({ cluster, watched, watch }: Props) {
   const [reloads, setReloads] = useState(0);
   const reload = () => setReloads((n) => n + 1);
 
+  const [own, setOwn] = useState<{ path: string; keys: Map<string, boolean> }>();
+  const ownAt = (at: string) => (own?.path === at ? own.keys : undefined);
+  function changed(at: string, key: string, exists: boolean) {
+    setOwn({ path: at, keys: new Map(ownAt(at)).set(key, exists) });
+    reload();
+  }
+  function listAgain() {
+    setOwn(undefined);
+    reload();
+  }
+  const isUp = node !== undefined && responds(node);
+
   // Nothing is polled, because that would show in the request rate. An experiment creates and deletes namespaces.
   const { experiment } = cluster;
   const { value, error } = useLoad(
-    async () => ({
-      path,
-      reloads,
-      all: node ? (await get<{ result: Namespace[] }>(`${path}?order=title&per_page=1000`)).result : [],
-    }),
+    async () => (isUp ? { path, reloads, all: await fetchNamespaces(path) } : undefined),
     [path, node?.condition, reloads, experiment?.id, experiment?.run, experiment?.phase, experiment?.verdict],
   );
   const all = value?.all ?? [];
@@ -58,15 +77,19 @@ export function Keys({ cluster, watched, watch }: Props) {
 
   if (!node) return <p class="empty">No node is ready.</p>;
   const names = [...new Set([...ready, node].map((n) => n.name))];
+  function absence() {
+    if (!isUp) return `${node!.name} is ${node!.condition === "left" ? "no longer a member" : node!.condition}.`;
+    return `${node!.name} has ${title === undefined ? "no namespaces" : `no namespace “${brief(title)}”`}.`;
+  }
   // The rest waits for the namespaces of this node, and after a change, because that may have deleted its own.
-  const replica = namespace &&
+  const replica = isUp &&
+    namespace &&
     value?.path === path && {
       node,
       id: namespace.id,
       title: namespace.title,
       path: `${path}/${namespace.id}`,
       reloads: value.reloads,
-      bookmark: state.bookmarks[node.name],
     };
   return (
     <>
@@ -93,11 +116,14 @@ export function Keys({ cluster, watched, watch }: Props) {
         <p class="note">While an experiment runs, you can only read its namespace. A change would disturb it.</p>
       )}
       <Problem text={error} />
-      {value?.path === path && !namespace && title !== undefined && (
+      {!replica && (!isUp || error || value?.path === path) && (
         <>
-          <p class="empty">
-            {node.name} has no namespace “{brief(title)}”.
-          </p>
+          {!error && <p class="empty">{absence()}</p>}
+          {isUp && (
+            <div class="row">
+              <button onClick={listAgain}>List again</button>
+            </div>
+          )}
           {state.edits.value && (
             <textarea aria-label="The content that you have not written" readOnly value={state.edits.value} />
           )}
@@ -110,7 +136,8 @@ export function Keys({ cluster, watched, watch }: Props) {
             replica={replica}
             opened={state.key}
             open={(key) => goTo({ node: node.name, namespace: replica.title, key })}
-            reload={reload}
+            own={ownAt(replica.path)}
+            reload={listAgain}
             readOnly={readOnly}
           />
           {state.key !== undefined && (
@@ -119,7 +146,7 @@ export function Keys({ cluster, watched, watch }: Props) {
               replica={replica}
               opened={state.key}
               edits={state.edits}
-              changed={reload}
+              changed={(key, exists) => changed(replica.path, key, exists)}
               readOnly={readOnly}
             />
           )}

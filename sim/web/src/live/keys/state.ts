@@ -16,11 +16,9 @@ export interface State extends Place {
   edits: Edits;
   /** Counts the places that the user has gone to. */
   visit: number;
-  /** The bookmark of the latest write at each node. With it, a profile does not hide that write. */
-  bookmarks: Record<string, string | undefined>;
 }
 
-let state: State = { edits: {}, visit: 0, bookmarks: {} };
+let state: State = { edits: {}, visit: 0 };
 let render = () => {};
 
 export function update(change: Partial<State>) {
@@ -37,9 +35,6 @@ export function useKeysState(): State {
   }, []);
   return state;
 }
-
-export const keepBookmark = (node: string, bookmark?: string) =>
-  update({ bookmarks: { ...state.bookmarks, [node]: bookmark } });
 
 /** Notes that a write from `before` is stored under a key and a version. What the user has typed or opened since then stays. */
 export function written(before: State, key: string, version?: string) {
