@@ -1,5 +1,6 @@
-// The style sheets of all screens end up in one file, so a rule of one screen also applies to the others. This test finds a
-// rule that another screen can match, because that screen has chosen the same names.
+// The style sheets of all screens end up in one file, so a rule of one screen also applies to the
+// others. This test finds a rule that another screen can match, because that screen has chosen the
+// same names.
 
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
@@ -8,7 +9,10 @@ import test from "node:test";
 
 const src = join(import.meta.dirname, "../src");
 
-/** What all screens may use. The report is a page of its own, and every other directory belongs to the course. */
+/**
+ * What all screens may use. The report is a page of its own, and every other directory belongs to
+ * the course.
+ */
 const shared = [".", "chart", "diagram", "map"];
 const screenOf = (file) => {
   const directory = file.includes("/") ? file.split("/")[0] : ".";
@@ -16,7 +20,10 @@ const screenOf = (file) => {
   return ["live", "experiments", "report"].includes(directory) ? directory : "course";
 };
 
-/** Returns the selectors of a list, with each alternative of an :is() as one of its own, and without negations. */
+/**
+ * Returns the selectors of a list, with each alternative of an :is() as one of its own, and without
+ * negations.
+ */
 function alternatives(list) {
   const [group, name, inner] = list.match(/:([\w-]+)\(([^()]*)\)/) ?? [];
   if (!group) return list.split(",").map((selector) => selector.trim());

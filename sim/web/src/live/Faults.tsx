@@ -42,7 +42,8 @@ function NodeFault({ cluster, change }: Props) {
   const nodes = cluster.nodes.filter((n) => n.admin !== undefined).map((n) => n.name);
   const [node, setNode] = useState(nodes[0]);
   const [choice, setChoice] = useState(nodeFaults[0]);
-  const submit = () => inject({ ...choice.fault, id: `${node}-${choice.fault.do.replace(".", "-")}`, on: [node] }, "10m");
+  const submit = () =>
+    inject({ ...choice.fault, id: `${node}-${choice.fault.do.replace(".", "-")}`, on: [node] }, "10m");
   return (
     <Form submit={() => change(submit)}>
       <Select label="Node" options={nodes} value={node} set={setNode} />
@@ -64,7 +65,12 @@ function Delay({ cluster: { regions, faults }, change }: Props) {
   const submit = () => inject({ id, do: "net.delay", by, from: isOne ? [chosen] : others, to: [to] }, "10m");
   return (
     <Form submit={() => change(submit)}>
-      <Select label="Messages from" options={[everywhere, ...others]} value={isOne ? chosen : everywhere} set={setFrom} />
+      <Select
+        label="Messages from"
+        options={[everywhere, ...others]}
+        value={isOne ? chosen : everywhere}
+        set={setFrom}
+      />
       <Select label="To" options={regions} value={to} set={setTo} />
       <Select label="Delay for 10 minutes" options={delays} value={by} set={setBy} />
       <button>{faults.some((f) => f.id === id) ? "Replace the delay" : "Delay"}</button>
@@ -95,8 +101,8 @@ function Links({ cluster, change }: Props) {
   return (
     <>
       <p class="note">
-        Click a link’s usual delay (in ms) to cut it in that direction. Writes take a detour around a cut or slow link if
-        they can.
+        Click a link’s usual delay (in ms) to cut it in that direction. Writes take a detour around a cut or slow link
+        if they can.
       </p>
       <Scroll>
         <table class="link-delays">

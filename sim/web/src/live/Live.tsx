@@ -32,8 +32,7 @@ const conflictPoll = 5000; // ms
 const profiles: Record<string, string> = {
   fast: "A node shows a write as soon as it arrives.",
   "workers-kv": "A node caches each read for 60 s, so it may hide a write that it has. The map marks such a node.",
-  adversarial:
-    "Other regions hide a write for up to the propagation bound. The map marks such a node.",
+  adversarial: "Other regions hide a write for up to the propagation bound. The map marks such a node.",
 };
 
 /** Returns the line at the top. The summary describes only the effects of faults, and a delay may have none that it sees. */
@@ -220,7 +219,8 @@ function Profile({ cluster, ofKey, change }: { cluster: Cluster; ofKey?: string;
       <p role="status">{profiles[profile]}</p>
       {differs && (
         <p>
-          The namespace of this key has the profile {ofKey} instead. Change that with <code>hearsay kv namespace profile</code>.
+          The namespace of this key has the profile {ofKey} instead. Change that with{" "}
+          <code>hearsay kv namespace profile</code>.
         </p>
       )}
     </Sheet>

@@ -122,16 +122,26 @@ export function LiveMap({ cluster, replicas, subject, change, read, children }: 
   function chip(node: Node) {
     const replica = shownAt(node);
     const text = replica ? describeEntry(shownBy(replica)) : (shortNames[node.condition] ?? node.condition);
-    const value = replica ? <Held entry={shownBy(replica)} others={valuesOf(replicas)} inert /> : <NoValue text={text} />;
+    const value = replica ? (
+      <Held entry={shownBy(replica)} others={valuesOf(replicas)} inert />
+    ) : (
+      <NoValue text={text} />
+    );
     // A fault of the whole region marks only its card.
-    const isShared = (fault: string) => nodesOf(cluster, node.region).every((n) => faultsAt(cluster, n).includes(fault));
+    const isShared = (fault: string) =>
+      nodesOf(cluster, node.region).every((n) => faultsAt(cluster, n).includes(fault));
     const own = faultsAt(cluster, node).filter((fault) => !isShared(fault));
     const troubles = isFailing(node) ? [node.condition, ...own] : own;
     const look = troubles.length > 0 ? "failing" : "";
     const remarks = replica?.hidden ? [`hides a newer write: ${describeEntry(replica.holds)}`, ...troubles] : troubles;
     const name = `Read at ${node.name}: ${text}${remarks.length > 0 ? ` (${remarks.join(", ")})` : ""}`;
     return replica ? (
-      <button class={replica.hidden ? `${look} hiding` : look} aria-label={name} title={name} onClick={() => read(node)}>
+      <button
+        class={replica.hidden ? `${look} hiding` : look}
+        aria-label={name}
+        title={name}
+        onClick={() => read(node)}
+      >
         {value}
       </button>
     ) : (

@@ -36,7 +36,11 @@ export async function read(cluster: Cluster, node: Node, subject: Key, bookmark?
   const namespace = replicas.get(node.name)?.namespace || all.find((r) => r.namespace)?.namespace;
   if (!namespace) return { node: node.name, error: "has nothing to read yet. Write a key first." };
   try {
-    const { stored, version, staleness } = await readValue(`${node.admin}${kv}/namespaces/${namespace}`, subject.key, bookmark);
+    const { stored, version, staleness } = await readValue(
+      `${node.admin}${kv}/namespaces/${namespace}`,
+      subject.key,
+      bookmark,
+    );
     const value = stored && excerptOf(stored.bytes);
     const newest = newestOf(all.map((r) => r.holds));
     const isMissed = newest && newest.write.version > version && (stored || newest.state === "live");
@@ -92,7 +96,11 @@ function Outcome({ node, result, error }: Reading) {
     <>
       <p>
         {node} returned{" "}
-        {value ? <Value value={value} others={missed && [missed]} colour={colourOf(result)} /> : <NoValue text="not found" />}
+        {value ? (
+          <Value value={value} others={missed && [missed]} colour={colourOf(result)} />
+        ) : (
+          <NoValue text="not found" />
+        )}
       </p>
       {missed && (
         <p>

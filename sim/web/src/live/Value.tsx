@@ -12,7 +12,10 @@ type Inspected = Known & { isPast?: boolean };
 
 const Inspect = createContext<(value: Inspected) => void>(() => {});
 
-/** Has the dialog that the values within it open. A sheet needs its own, because a dialog from outside would close it. */
+/**
+ * Has the dialog that the values within it open. A sheet needs its own, because a dialog from
+ * outside would close it.
+ */
 export function Inspector({ children }: { children: ComponentChildren }) {
   const [inspected, inspect] = useState<Inspected>();
   return (
@@ -93,7 +96,7 @@ function ValueDialog({ value, close }: { value: Inspected; close: () => void }) 
   useLayoutEffect(() => dialog.current!.showModal(), []);
   return (
     <dialog ref={dialog} class="sheet" onClose={close}>
-      <Card title="The whole value">
+      <Card title="The value">
         <button class="small close" onClick={() => dialog.current!.close()}>
           Close
         </button>

@@ -14,7 +14,10 @@ import { writeValue } from "./values";
 /** The key that `hearsay dev` suggests for curl. The form always writes to its namespace. */
 export const firstKey: Key = { namespace: "notes", key: "hello" };
 
-/** Asks before a write removes the metadata or the TTL of an entry, for which the form has no fields. */
+/**
+ * Asks before a write removes the metadata or the TTL of an entry, for which the form has no
+ * fields.
+ */
 function mayStrip(node: Node, { key }: Key, entry: Entry | null): boolean {
   if (entry?.state !== "live") return true;
   const extras = [entry.metadata_bytes ? "metadata" : [], entry.expires ? "a TTL" : []].flat();
@@ -23,8 +26,8 @@ function mayStrip(node: Node, { key }: Key, entry: Entry | null): boolean {
 }
 
 /**
- * Writes through the REST API of a node, as any client would, unless the user declines. It creates the namespace if the
- * node lacks it.
+ * Writes through the REST API of a node, as any client would, unless the user declines. It creates
+ * the namespace if the node lacks it.
  */
 async function write(node: Node, key: Key, value: string) {
   const namespaces = `${node.admin}${kv}/namespaces`;

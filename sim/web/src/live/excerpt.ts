@@ -49,7 +49,10 @@ function sharedLength<T>(ours: ArrayLike<T>, theirs: ArrayLike<T>): number {
   return n;
 }
 
-/** Names a binary value by its size, or by the bytes in which it differs from another one of that size. */
+/**
+ * Names a binary value by its size, or by the bytes in which it differs from another one of that
+ * size.
+ */
 function binaryLabel({ bytes, raw, offset = 0 }: Known, others: Known[]): string {
   const rival = others.find((other) => other.bytes === bytes && isBinary(other))?.raw;
   const start = raw && rival ? sharedLength(raw, rival) : Infinity;
@@ -58,11 +61,15 @@ function binaryLabel({ bytes, raw, offset = 0 }: Known, others: Known[]): string
   return `(binary: ${offset + start > 0 ? "…" : ""}${hex(raw.subarray(start, end))}${offset + end < bytes ? "…" : ""})`;
 }
 
-/** Returns the index of the first character of a label, which is 0 unless one of the others begins alike. */
+/**
+ * Returns the index of the first character of a label, which is 0 unless one of the others begins
+ * alike.
+ */
 function labelStart(characters: string[], others: string[][]): number {
   const starts = others.map((theirs) => {
     const shared = sharedLength(characters, theirs);
-    // If both end soon after their difference, there is room for more of what precedes it, and for the ellipsis.
+    // If both end soon after their difference, there is room for more of what precedes it, and for
+    // the ellipsis.
     const filling = Math.max(characters.length, theirs.length) - (narrowest - 1);
     return shared < narrowest ? 0 : Math.min(shared - 1, filling);
   });

@@ -12,7 +12,10 @@ export const maxEvents = 200;
 /** The least and the most seconds that a sample covers. After a longer pause, as in a hidden tab, the charts have a gap. */
 const shortest = 1;
 const longest = 10;
-/** An event is late if the page has looked away between two states that are more seconds apart than this. */
+/**
+ * An event is late if the page has looked away between two states that are more seconds apart than
+ * this.
+ */
 const longestPoll = 3;
 
 /** The activity of the nodes during the `seconds` before `at`, which is in ms since the epoch. */
@@ -44,7 +47,10 @@ let sampled: Cluster | undefined; // the state at the end of the latest sample
 let lastId = 0;
 let lookedAway = 0; // in ms since the epoch
 
-/** Notes a break in the polls: the page is hidden, shows another tab, or gets no response. A slow poll is none. */
+/**
+ * Notes a break in the polls: the page is hidden, shows another tab, or gets no response. A slow
+ * poll is none.
+ */
 export function lookAway() {
   lookedAway = Date.now();
 }

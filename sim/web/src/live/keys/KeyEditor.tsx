@@ -48,7 +48,8 @@ export function KeyEditor({ replica: { node, id, path, reloads }, opened, edits,
   // The first change notes which write it is based on, because a later reload must not excuse overwriting another.
   const edit = (change: Edits) => update({ edits: { version: read?.version, ...currentState().edits, ...change } });
 
-  const upload = (file?: File) => file && attempt(async () => edit({ upload: new Uint8Array(await file.arrayBuffer()) }));
+  const upload = (file?: File) =>
+    file && attempt(async () => edit({ upload: new Uint8Array(await file.arrayBuffer()) }));
   const fixed = edits.upload ?? (fields.value === undefined ? stored!.bytes : undefined);
 
   /** Returns the node's entry for a key, and whether it is the one that the editor has shown. */
@@ -124,7 +125,11 @@ export function KeyEditor({ replica: { node, id, path, reloads }, opened, edits,
           {fixed && !readOnly && (
             <label class="field full">
               {edits.upload ? "This file is not written yet." : whyNotText(fixed)} Replace it with a file
-              <input key={`${opened} ${read?.version}`} type="file" onChange={(e) => upload(e.currentTarget.files?.[0])} />
+              <input
+                key={`${opened} ${read?.version}`}
+                type="file"
+                onChange={(e) => upload(e.currentTarget.files?.[0])}
+              />
             </label>
           )}
           <Text

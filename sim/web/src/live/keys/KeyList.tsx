@@ -48,7 +48,9 @@ export function KeyList({ replica: { path, reloads }, opened, own, open, reload,
   // A list that lags gets the user's own changes from their responses. New keys come first.
   const changes = (lags && own) || new Map<string, boolean>();
   const listed = page?.result.map(({ name }) => name) ?? [];
-  const added = [...changes.keys()].filter((name) => !cursors.length && name.startsWith(prefix) && !listed.includes(name));
+  const added = [...changes.keys()].filter(
+    (name) => !cursors.length && name.startsWith(prefix) && !listed.includes(name),
+  );
   const names = [...added, ...listed].filter((name) => changes.get(name) !== false);
   function search(text: string) {
     setPrefix(text);

@@ -47,7 +47,8 @@ export function fieldsOf(key: string, stored: Stored | undefined, now: number): 
 
 function expiryOf(stored: Stored | undefined, ttl: string | undefined, now: number): Put["expiry"] {
   // The API would take "86,400" for 86 seconds.
-  if (ttl && !/^\s*\d*\s*$/.test(ttl)) throw new Error(`the TTL is “${ttl}”, but must be a number of seconds, in digits only.`);
+  if (ttl && !/^\s*\d*\s*$/.test(ttl))
+    throw new Error(`the TTL is “${ttl}”, but must be a number of seconds, in digits only.`);
   if (ttl?.trim()) return { expiration_ttl: ttl.trim() };
   if (ttl !== undefined || !stored?.expiration) return undefined;
   const slack = 5; // seconds, for the request and for the difference of the clocks
@@ -67,8 +68,11 @@ export function putOf(stored: Stored | undefined, edits: Edits, now: number): Pu
   };
 }
 
-/** Returns what a write has stored. An expiration that follows from a TTL is by the browser's clock. */
+/**
+ * Returns what a write has stored. An expiration that follows from a TTL is by the browser's clock.
+ */
 export function storedBy({ value, metadata = "", expiry }: Put, now: number): Stored {
-  const expiration = expiry && ("expiration" in expiry ? Number(expiry.expiration) : now + Number(expiry.expiration_ttl));
+  const expiration =
+    expiry && ("expiration" in expiry ? Number(expiry.expiration) : now + Number(expiry.expiration_ttl));
   return { bytes: value, metadata, expiration };
 }
