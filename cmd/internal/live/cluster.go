@@ -55,7 +55,7 @@ type Cluster struct {
 	interrupt <-chan struct{}
 
 	scenarioName string         // for the titles of namespaces
-	namespaces   []runNamespace // those that the last Run created
+	namespaces   []runNamespace // those that the last Run created, and that are not deleted yet
 }
 
 // Close stops the nodes that Start started, or removes the real faults from containers.
@@ -262,14 +262,16 @@ func (c *Cluster) DeleteNamespaces(ctx context.Context) error {
 	const restartTimeout = 8 * time.Second // Docker kills a console 10 s after it has asked it to stop
 	first := Cluster{Nodes: c.Nodes[:1]}
 	var errs []error
-	for _, ns := range c.namespaces {
-		errs = append(errs, first.await(ctx, restartTimeout, func(ctx context.Context, n Node) error {
+	c.namespaces = slices.DeleteFunc(c.namespaces, func(ns runNamespace) bool {
+		err := first.await(ctx, restartTimeout, func(ctx context.Context, n Node) error {
 			if err := n.account().DeleteNamespace(ctx, ns.id); !errors.Is(err, client.ErrNoNamespace) {
 				return err
 			}
 			return nil
-		}))
-	}
+		})
+		errs = append(errs, err)
+		return err == nil
+	})
 	return errors.Join(errs...)
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -55,6 +56,9 @@ func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.D
 	defer func() {
 		passed := err == nil && run != nil && (run.Code() == scenario.Passed || run.IsVacuous())
 		err = errors.Join(err, cleanUp(passed))
+		for _, ns := range cluster.namespaces {
+			t.nameKept(ns, run)
+		}
 	}()
 	t.players = cluster.Nodes
 	cluster.scenarioName = c.Name
@@ -62,6 +66,18 @@ func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.D
 	cluster.onDisturbance = func(reason string) { t.disturbance.Store(&reason) }
 	cluster.interrupt = ctx.Done()
 	return c.RunOn(cluster, progress)
+}
+
+// nameKept tells the user of a namespace that is left on a running cluster. run is nil if it has no
+// result.
+func (t *Target) nameKept(ns runNamespace, run *scenario.Run) {
+	switch {
+	case t.Name == Local:
+	case run == nil:
+		fmt.Fprintf(t.Log, "The keys of this run are in the namespace %s.\n", ns.title)
+	default: // first, because a summary has only the first few notes
+		run.Notes = slices.Insert(run.Notes, 0, "the run has left its keys in the namespace "+ns.title)
+	}
 }
 
 // Open starts the nodes of a scenario, or connects to running ones, whose settings c then inherits.
@@ -77,9 +93,6 @@ func (t *Target) Open(ctx context.Context, c *scenario.Case) (*Cluster, func(pas
 	}
 	return cluster, func(passed bool) error {
 		if err := cluster.Close(); err != nil || (!passed && ctx.Err() == nil) {
-			for _, ns := range cluster.namespaces {
-				fmt.Fprintf(t.Log, "The keys of this run are in the namespace %s.\n", ns.title)
-			}
 			return err
 		}
 		// A warning is enough, because the run's result does not depend on the cleanup.
