@@ -87,12 +87,16 @@ func (c *checkTally) add(v *Verdict, run *Run) {
 
 func (c *checkTally) result() Check {
 	check := Check{Label: c.first.Label, Assertion: c.first.Text, Status: Holds}
+	cases := fmt.Sprint(c.cases, " cases")
+	if c.cases == 1 {
+		cases = "1 case"
+	}
 	switch {
 	case c.violations > 0:
-		check.Result = fmt.Sprintf("violated in %d of %d cases", c.violations, c.cases)
+		check.Result = fmt.Sprintf("violated in %d of %s", c.violations, cases)
 		check.First = c.firstViolation
 	case c.cases > 0:
-		check.Result = fmt.Sprintf("no violation in %d cases", c.cases)
+		check.Result = "no violation in " + cases
 	}
 	unchecked := c.unchecked
 	if i := slices.IndexFunc(c.variants, c.isUntestedIn); i >= 0 {

@@ -112,7 +112,7 @@ func fittingCommand(cfg sim.Config, usesContainers bool) string {
 
 // advice says how to get nodes that fit c.
 func (s *Survey) advice(c *scenario.Case) string {
-	text := "To get nodes that fit, use --target local"
+	text := "To get nodes that fit, run it in a terminal with --target local"
 	if s.target.RealFaults {
 		text += " without --real-faults"
 	}

@@ -63,7 +63,7 @@ func TestRefusalSaysHowToStartAClusterThatFits(t *testing.T) {
 		{text: nine + "store: {propagation: batched}", containers: true, want: "'PROPAGATION=batched PROPAGATION_BOUND=1m0s docker"},
 		{text: nine + "store: {sync_interval: 50ms}", containers: true, want: "--sync interval --sync-interval 50ms'"},
 		{text: nine + "faults: [{do: proc.pause, on: all, for: 1s}]", want: "docker compose up"},
-		{text: "store: {propagation: batched}", want: "use --target local."}, // its regions differ in size
+		{text: "store: {propagation: batched}", want: "with --target local."}, // its regions differ in size
 	} {
 		s := surveyOf(t)
 		s.containers = tt.containers
