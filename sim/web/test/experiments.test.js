@@ -155,7 +155,7 @@ test("a line can be added to a list in any style", async (t) => {
   const { page, editor, report } = await openTab(t, "?scenario=packet-loss");
   await page.getByText("Add a fault or a metric").click();
   const other = "{do: net.delay, on: all}";
-  for (const list of ["", "faults: []", `faults: [${other}]`, `faults: ${other}`, `faults: # why\n# so\n- ${other}`, `faults:\n    - ${other}`]) {
+  for (const list of ["", "faults: []", `faults: [${other}]`, `faults: ${other}`, `faults: # why\n# so\n- ${other}`, `faults:\n    - ${other}`, `faults: # why\n  [${other}]`, `faults:\n  ${other}`]) {
     await editor.fill(small("time: 16s", list));
     await press(page, /^Add: Pause nodes/);
     await press(page, "Add: Writes that lose a conflict");
@@ -221,7 +221,7 @@ test("a run on the cluster shows its faults first, and leads from Live back to i
   assert.doesNotMatch(await panel.innerText(), /Passed/);
 });
 
-test("a run on the cluster that waits for another says so, and can be stopped", async (t) => {
+test("a run on the cluster that waits for another says so, can be stopped, and then makes way for the next", async (t) => {
   const { cluster, page } = await openTab(t, "?scenario=this-cluster");
   await press(page, "Run on this cluster…");
   await button(page, /^Start/).waitFor();
@@ -233,6 +233,122 @@ test("a run on the cluster that waits for another says so, and can be stopped", 
   await press(panel, "Stop");
   await sees(panel, "It was stopped.");
   await other.body.cancel(); // if it were garbage before, Node.js would close its connection, and so end that run
+
+  const post = (mode) => fetch(`${cluster.page}/experiments/run/${mode}/other`, { method: "POST", body: long(""), signal: t.signal });
+  await (await post("preview")).text();
+  const next = await post("cluster");
+  await sees(panel, "No faults are planned.");
+  await next.body.cancel();
+});
+
+const result = (page) => page.getByRole("region", { name: "Result" });
+const brief = (...lines) => small("time: {warmup: 1s, run: 3s}", "workload: {sessions: 4, keys: 2}", ...lines).replace("[us-east, eu-west]", oneNodeEach);
+const oneNodeEach = "[{id: us-east, nodes: 1}, {id: eu-west, nodes: 1}]";
+const long = (faults) => brief(`faults: [${faults}]`).replace("run: 3s", "run: 10m");
+const namespacesOf = async (cluster) =>
+  (await (await fetch(`${cluster.page}/admin/v1/client/v4/accounts/local/storage/kv/namespaces`)).json()).result;
+
+async function runOnCluster(page, text) {
+  await field(page, "Scenario").fill(text);
+  await press(page, "Run on this cluster…");
+  await press(page, /^Start/);
+}
+
+test("a stopped run's keys count as deleted only once the cluster has none", async (t) => {
+  const { cluster, page } = await openTab(t, "?scenario=this-cluster", { expected: /status of (404|5)/ });
+  await runOnCluster(page, long("{at: 0s, for: 9m, do: net.isolate, on: eu-west}"));
+  await sees(page, /^For another/);
+  await link(page, "Go back to stop it").click();
+  await chaos(cluster, "disk.full", "us-east-1"); // so that the run cannot delete its namespace
+  await press(page, "Stop");
+  await sees(result(page), "The cluster has faults, which you can heal in Live. Runs have left their keys in:");
+  await chaos(cluster, "heal");
+  await sees(result(page), "The cluster has no faults.");
+  await eventuallyDeletes(page);
+  assert.deepEqual(await namespacesOf(cluster), []);
+});
+
+/** Deletes the only namespace that the page offers. A node may still refuse that just after a fault. */
+async function eventuallyDeletes(page) {
+  for (let isDeleted = false; !isDeleted; ) {
+    const response = page.waitForResponse((r) => r.request().method() === "DELETE");
+    await answer(page, () => press(page, /^Delete namespace experiment-/));
+    isDeleted = (await response).ok();
+  }
+  await sees(page, "No run has left its keys there.");
+}
+
+test("a run that does not pass names its namespace, and its report stays in reach while the server has it", async (t) => {
+  const { cluster, page, report } = await openTab(t, "?scenario=this-cluster", { expected: /status of 404/ });
+  await runOnCluster(page, brief("faults: [{at: 0s, for: 3s, do: net.isolate, on: eu-west}]", "assert: [{expect: stale_reads, le: 0%}]"));
+  await press(page, "Result");
+  const [{ title }] = await namespacesOf(cluster);
+  await button(page, `Delete namespace ${title}`).waitFor();
+  await look(page, "experiment-kept");
+  await page.keyboard.press("Escape");
+  await link(page, "Go to the report").click();
+  await report.getByText(title).first().waitFor();
+  await sees(result(page), title);
+  await look(page, "experiments-kept");
+  await eventuallyDeletes(page);
+  assert.deepEqual(await namespacesOf(cluster), []);
+
+  const url = await link(page, "Open report").getAttribute("href");
+  await press(page, "Run on this cluster…");
+  await button(page, /^Start/).waitFor();
+  assert.equal(await link(page, "Previous report").getAttribute("href"), url);
+});
+
+test("a report that the server has forgotten is not offered", async (t) => {
+  const { cluster, page, report } = await openTab(t, "?scenario=my-steps", { expected: /status of 404|net::ERR_/ });
+  await press(page, "Run");
+  await report.locator("#steps").waitFor();
+  const [file] = await Promise.all([page.waitForEvent("download"), link(page, "Download report").click()]);
+  assert.equal(file.suggestedFilename(), "my-steps.html");
+  await cluster.stop();
+  await start(t, "dev", "--listen", new URL(cluster.page).host, "--regions", 2, "--nodes-per-region", 1);
+  await link(page, "Download report").click();
+  await sees(page.getByRole("alert"), /The report is gone.* until hearsay stops/);
+  await page.reload();
+  await sees(page.getByRole("alert"), "The report is gone.");
+  assert.equal(await link(page, "Download report").count(), 0);
+});
+
+test("a run may set all clocks an hour ahead, and the cluster accepts writes after it", async (t) => {
+  const { cluster, page } = await openTab(t, "?scenario=this-cluster", { expected: /status of 404/ });
+  await runOnCluster(page, long("{at: 0s, for: 5m, do: clock.step, by: 1h, on: all}"));
+  await sees(page, /^([2-9]|\d\d+) s of 600 s$/);
+  await link(page, "Go back to stop it").click();
+  await press(page, "Stop");
+  await sees(result(page), "The cluster has no faults. No run has left its keys there.");
+  assert.deepEqual(await namespacesOf(cluster), []);
+});
+
+test("Live does not take the page's own run for dead while its request is open", async (t) => {
+  const { page } = await openTab(t, "?scenario=this-cluster", { expected: /status of 404/ });
+  await runOnCluster(page, long(""));
+  const panel = page.getByRole("region", { name: "Experiment" });
+  await sees(panel, "No faults are planned.");
+  await page.route("**/v1/cluster", async (route) => {
+    const json = await (await route.fetch()).json();
+    json.experiment.verdict = "No result: the command fell silent at 2 s. It may have been killed.";
+    await route.fulfill({ json });
+  });
+  await sees(panel, "Waiting for news from the run.");
+  await link(page, "Go back to stop it").waitFor();
+  await page.unrouteAll({ behavior: "wait" });
+});
+
+test("a flow takes a fault and a metric from the list, once for a double click", async (t) => {
+  const { page, editor, report } = await openTab(t);
+  await link(page, "name-is-taken-twice").first().click();
+  await editor.fill((await editor.inputValue()).replace("seeds: 5", "seeds: 1").replace("[0s, 5s, 20s]", "[5s]"));
+  await page.getByText("Add a fault or a metric").click();
+  await button(page, /^Add: Crash nodes/).dblclick();
+  await press(page, "Add: Writes that lose a conflict");
+  assert.equal((await editor.inputValue()).match(/proc\.crash/g).length, 1);
+  await press(page, "Run");
+  await report.locator("#results").getByText("Writes that lose a conflict").first().waitFor();
 });
 
 test("the page says so if its server has stopped, which leaves no command behind", async (t) => {

@@ -4,10 +4,11 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { Problem } from "../controls";
 import { useAnnouncement } from "../status";
 import type { Example } from "./catalogue";
+import { Leftovers } from "./Leftovers";
+import { PreviousReport, Report } from "./Report";
 import { interrupted, isRunning, start, type Run } from "./run";
 
-const stopped = ({ mode }: Run) =>
-  mode === "cluster" ? "Stopped. That ends the run’s faults and deletes its keys, and leaves no report." : "Stopped.";
+const stopped = ({ mode }: Run) => (mode === "cluster" ? "Stopped, without a report." : "Stopped.");
 
 /** Says what has become of a run, for a screen reader. An error is an alert of its own. */
 function stateOf(run?: Run): string {
@@ -34,48 +35,30 @@ export function Result({ example, text, run, isBusy }: Props) {
   const section = useRef<HTMLElement>(null);
   const mayStart = run?.mode === "preview" && run.exit === 0 && !outdated;
   useLayoutEffect(() => {
-    if (run?.report || mayStart) section.current!.scrollIntoView({ block: "nearest" });
-  }, [run?.report, mayStart]);
+    if (run?.report || mayStart || isRunning(run)) section.current!.scrollIntoView({ block: "nearest" });
+  }, [run, run?.report, mayStart]);
 
   function startOnCluster() {
     if (isBusy) return;
     start(example.name, "cluster", run!.text);
     location.hash = "live";
   }
-  const previous = run?.previous && (
-    <a href={run.previous} target="_blank">
-      Previous report
-    </a>
-  );
+  const previous = <PreviousReport url={run?.previous} />;
   function content() {
-    if (run?.report)
-      return (
-        <>
-          <p class="links">
-            <span class="note">{outdated ? "You have changed the scenario since this run." : ""}</span>
-            {previous}
-            <a href={run.report} target="_blank">
-              Open report
-            </a>
-            <a href={run.report} download={`${example.name}.html`}>
-              Download report
-            </a>
-          </p>
-          <iframe key={run.report} title="Report" src={run.report} allow="clipboard-write *" />
-        </>
-      );
+    if (run?.report) return <Report key={run.report} url={run.report} run={run} outdated={outdated} />;
     if (mayStart)
       return (
         <>
           <h2>This scenario will do the following to your real nodes</h2>
           <pre tabIndex={0}>{run.output}</pre>
           <p class="note">
-            Stop ends the faults at once and deletes the run’s keys, and so does closing this page. If hearsay is killed
-            meanwhile, the faults stay until their planned end.
+            If you choose Stop or close this page, the run tries to end its faults and to delete its keys. If hearsay is
+            killed meanwhile, the faults stay until their planned end.
           </p>
           <button class="primary" aria-disabled={isBusy} onClick={startOnCluster}>
             Start, and watch it on the map
           </button>
+          {previous}
         </>
       );
     if (run?.output && run.mode !== "preview")
@@ -83,6 +66,7 @@ export function Result({ example, text, run, isBusy }: Props) {
         <>
           {run.progress?.startsWith("warning: ") && <Problem text={run.progress} />}
           <pre tabIndex={0}>{run.output}</pre>
+          {previous}
         </>
       );
     return (
@@ -104,6 +88,7 @@ export function Result({ example, text, run, isBusy }: Props) {
   }
   return (
     <section ref={section} class="outcome card" aria-label="Result">
+      {run?.mode === "cluster" && !isRunning(run) && <Leftovers />}
       {content()}
     </section>
   );

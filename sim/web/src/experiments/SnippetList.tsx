@@ -26,8 +26,8 @@ export function SnippetList({ name, add }: { name: string; add: Add }) {
             </p>
             <Lines title="Metrics" field="assert" snippets={value.metrics} add={add} />
             <p class="note">
-              In the repository, <code>docs/recipes.md</code> has recipes, and <code>docs/scenarios.md</code> leads
-              to every field.
+              In the repository, <code>docs/recipes.md</code> has recipes, and <code>docs/scenarios.md</code> leads to
+              every field.
             </p>
           </>
         )}
@@ -56,7 +56,7 @@ const Lines = ({ title, field, snippets, add }: LinesProps) => (
             {about} <code translate={false}>{line}</code>
           </p>
           <CopyButton text={line} />
-          <button class="small" aria-label={`Add: ${about}`} onClick={() => add(field, line)}>
+          <button class="small" aria-label={`Add: ${about}`} onClick={(click) => click.detail > 1 || add(field, line)}>
             Add
           </button>
         </li>

@@ -8,8 +8,15 @@ export function insert(text: string, field: string, item: string): string {
   const [line, value] = found;
   const before = text.slice(0, found.index);
   const after = text.slice(found.index + line.length);
-  if (value.startsWith("[")) return `${before}${field}: [${item}${/^\[\s*\]/.test(value) ? "" : ", "}${value.slice(1)}${after}`;
-  if (value.startsWith("{")) return `${before}${field}:\n  - ${item}\n  - ${value}${after}`;
+  // A list in brackets, or a single item in braces, may begin on a later line, after comments.
+  const rest = value + after;
+  const gap = rest.match(/^(?:\s|#.*)*/)![0];
+  const body = rest.slice(gap.length);
+  if (body.startsWith("[")) {
+    const opening = text.slice(0, text.length - body.length + 1);
+    return `${opening}${item}${/^\[\s*\]/.test(body) ? "" : ", "}${body.slice(1)}`;
+  }
+  if (body.startsWith("{")) return `${`${before}${field}: ${gap}`.trimEnd()}\n  - ${item}\n  - ${body}`;
   const indent = after.match(/^(?:\s*#.*)*\s*?\n( *)- /)?.[1] ?? "  ";
   return `${before}${line}\n${indent}- ${item}${after}`;
 }

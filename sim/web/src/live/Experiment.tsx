@@ -1,7 +1,8 @@
 // The progress and the verdict of `hearsay chaos run`, in the place of the map's hints.
 
 import { useState } from "preact/hooks";
-import { linkTo, useRuns } from "../experiments/run";
+import { Leftovers } from "../experiments/Leftovers";
+import { isRunning, linkTo, useRuns } from "../experiments/run";
 import { recall, remember } from "../storage";
 import type { Experiment, PlannedFault } from "./api";
 import { Sheet } from "./Sheet";
@@ -17,7 +18,7 @@ export function useDismissal(experiment?: Experiment): [dismissed: boolean, dism
     setDismissed(verdict);
     remember(storageKey, verdict);
   }
-  return [dismissed === verdict, dismiss];
+  return [Boolean(experiment?.verdict) && dismissed === verdict, dismiss];
 }
 
 /** Says which fault begins or ends next. It names an active fault if there is one. */
@@ -39,13 +40,16 @@ const describe = (f: PlannedFault) => `${Number(f.from.toFixed(1))} s to ${Numbe
 const sentence = (text: string) => `${text[0].toUpperCase()}${text.slice(1)}.`;
 
 export function ExperimentPanel({ experiment, dismiss }: { experiment: Experiment; dismiss: () => void }) {
-  const { name, question, run, runs, variant, now, length, faults = [], phase, verdict, passed, result } = experiment;
-  const percent = (seconds: number) => `${(100 * Math.min(seconds, length)) / length}%`;
-  const state = verdict ?? (phase ? sentence(phase) : outlook(experiment));
-  const outcome = passed ? "good" : "bad";
-  const reason = passed ? "A run that passes deletes its keys. The figures are under Result." : experiment.reason;
-  const about = [!verdict && variant && `With ${variant}.`, question].filter(Boolean).join(" ");
+  const { name, question, run, runs, variant, now, length, faults = [], phase, passed, result } = experiment;
   const own = useRuns().find((r) => r.shownAs === experiment.id);
+  // The server takes a silent command for dead, but the page's own one lives as long as its request.
+  const verdict = isRunning(own) ? undefined : experiment.verdict;
+  const percent = (seconds: number) => `${(100 * Math.min(seconds, length)) / length}%`;
+  const progress = phase ? sentence(phase) : outlook(experiment);
+  const state = verdict ?? (experiment.verdict ? "Waiting for news from the run." : progress);
+  const outcome = passed ? "good" : "bad";
+  const reason = verdict && (passed ? "The figures are under Result." : experiment.reason);
+  const about = [!verdict && variant && `With ${variant}.`, question].filter(Boolean).join(" ");
   return (
     <section class="experiment" aria-label="Experiment">
       <div class="title">
@@ -60,7 +64,10 @@ export function ExperimentPanel({ experiment, dismiss }: { experiment: Experimen
         )}
         <Sheet name={verdict ? "Result" : "Plan"}>
           {verdict ? (
-            <pre tabIndex={0}>{result}</pre>
+            <>
+              <Leftovers />
+              <pre tabIndex={0}>{result}</pre>
+            </>
           ) : (
             <>
               <p>{about}</p>

@@ -61,6 +61,9 @@ function titleOf({ label, part = [], period }: Metric) {
 const showsMetricsAsRows = ({ variants }: Summary, metrics: Metric[]) =>
   variants.length <= 4 || metrics.length > Math.max(8, variants.length);
 
+/** Lets no line break between a number and its unit. */
+const keepUnits = (text: string) => text.replace(/(\d) (?![±(]|to |of )/g, "$1\u00a0");
+
 function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }) {
   const titles = metrics.map(titleOf);
   const names = summary.variants.map((v) => settingsName(v.settings));
@@ -90,7 +93,7 @@ function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }
             <tr>
               <th scope="row">{name}</th>
               {columns.map((_, j) => (
-                <td class="number">{text(i, j)}</td>
+                <td class="number">{keepUnits(text(i, j))}</td>
               ))}
             </tr>
           ))}
