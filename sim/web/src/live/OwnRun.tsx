@@ -8,7 +8,7 @@ export function useOwnRun(experiment?: Experiment): Run | undefined {
   const own = useRuns().findLast((r) => r.mode === "cluster");
   if (!own || own.dismissed || own.report) return undefined;
   if (!isRunning(own)) {
-    own.endedAfter ??= experiment?.id ?? "";
+    own.endedAfter ??= experiment?.id;
     own.dismissed = isSuperseded(own, experiment);
   } else if (own.waiting === false && isUnderWay(experiment)) own.shownAs = experiment!.id;
   return own.dismissed || (own.shownAs && !problemOf(own)) ? undefined : own;
