@@ -80,20 +80,18 @@ func TestLossAffectsEachLinkBetweenRegionsOnce(t *testing.T) {
 }
 
 func TestRunningClusterRefusesLastingHarm(t *testing.T) {
-	const wipe, step = "{at: %ds, for: 5s, do: proc.wipe, on: %s}", "{at: %dm, for: %dm, do: clock.step, by: %s, on: %s}"
+	const wipe, step = "{at: %ds, for: 5s, do: proc.wipe, on: %s}", "{at: %ds, for: 5s, do: clock.step, by: %s, on: %s}"
 	for faults, want := range map[string]string{
-		fmt.Sprintf(wipe, 1, "us-east"):                                        "",
-		fmt.Sprintf(wipe+", "+wipe, 1, "us-east", 20, "eu-west"):               "losing 2 of its 3 disks",
-		fmt.Sprintf(step, 1, 9, "1h", "all"):                                   "",
-		fmt.Sprintf(step, 1, 10, "1h", "all"):                                  "all clocks ahead",
-		fmt.Sprintf(step, 1, 10, "1h", "all_but(tokyo)"):                       "",
-		fmt.Sprintf(step, 1, 10, "-1h", "all"):                                 "",
-		fmt.Sprintf(step, 1, 10, "1m", "all"):                                  "",
-		fmt.Sprintf(step+", "+step, 1, 5, "1h", "all", 6, 5, "1h", "all"):      "all clocks ahead",
-		fmt.Sprintf(step+", "+step, 1, 10, "40s", "all", 2, 10, "40s", "all"):  "all clocks ahead",
-		fmt.Sprintf(step+", "+step, 1, 10, "40s", "all", 20, 10, "40s", "all"): "",
+		fmt.Sprintf(wipe, 1, "us-east"):                                "",
+		fmt.Sprintf(wipe+", "+wipe, 1, "us-east", 20, "eu-west"):       "losing 2 of its 3 disks",
+		fmt.Sprintf(step, 1, "1h", "all"):                              "all clocks ahead",
+		fmt.Sprintf(step, 1, "1h", "all_but(tokyo)"):                   "",
+		fmt.Sprintf(step, 1, "-1h", "all"):                             "",
+		fmt.Sprintf(step, 1, "1m", "all"):                              "",
+		fmt.Sprintf(step+", "+step, 1, "40s", "all", 2, "40s", "all"):  "all clocks ahead",
+		fmt.Sprintf(step+", "+step, 1, "40s", "all", 20, "40s", "all"): "",
 	} {
-		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntime: 1h\nworkload: {arrival: 1/s}\ntopology: {regions: [us-east, eu-west, tokyo]}\nfaults: [" + faults + "]")))
+		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntopology: {regions: [us-east, eu-west, tokyo]}\nfaults: [" + faults + "]")))
 		cfg := sim.Must(f.Case(nil, 1)).Config
 		if got := strings.Join(Check(cfg, Setup{Running: true}).Refused, "; "); !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s is refused with %q, want %q", faults, got, want)

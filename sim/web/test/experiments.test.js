@@ -314,9 +314,9 @@ test("a report that the server has forgotten is not offered", async (t) => {
   assert.equal(await link(page, "Download report").count(), 0);
 });
 
-test("a run may set all clocks an hour ahead, and the cluster accepts writes after it", async (t) => {
+test("a run may set all clocks a minute ahead, and the cluster accepts writes after it", async (t) => {
   const { cluster, page } = await openTab(t, "?scenario=this-cluster", { expected: /status of 404/ });
-  await runOnCluster(page, long("{at: 0s, for: 5m, do: clock.step, by: 1h, on: all}"));
+  await runOnCluster(page, long("{at: 0s, for: 5m, do: clock.step, by: 1m, on: all}"));
   await sees(page, /^([2-9]|\d\d+) s of 600 s$/);
   await link(page, "Go back to stop it").click();
   await press(page, "Stop");
