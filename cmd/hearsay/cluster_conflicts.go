@@ -21,8 +21,8 @@ func newClusterConflicts(ports *address) *cobra.Command {
 node had the other. The later write wins. To bring the losing value back, write it again.
 Replication skips overwritten versions, so after a partition only the last ones are listed.
 
-Each node keeps the last 1024 conflicts since it started. It keeps both values up to 64 bytes
-beyond their first difference, but at most 1 KiB. "Perhaps" in the output means that the later
+Each node keeps the last 1024 conflicts since it started. The command prints both values up to 64
+bytes beyond their first difference, but at most 1 KiB. "Perhaps" in the output means that the later
 writer may have seen the earlier write.
 
 The command queries the nodes in --admin, by default all nodes of 'hearsay dev'. If some nodes

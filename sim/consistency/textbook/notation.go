@@ -223,7 +223,7 @@ func (s *scanner) arguments() (key, value string, err error) {
 	}
 	switch {
 	case value == "":
-		return "", "", s.errorf("expected a value, such as the 1 in W(x)1")
+		return "", "", s.errorf("expected a value, such as the 1 in W(x)1, without a space before it")
 	case valueInside && !s.accept(")"):
 		return "", "", s.errorf("expected a closing parenthesis, as in W(x,1)")
 	case !valueInside && s.accept("("): // the value has swallowed the letter of the next operation
