@@ -108,6 +108,28 @@ for (const [name, stop] of Object.entries(stops)) {
   });
 }
 
+test("a run wipes a container, which then has the data again", async (t) => {
+  const page = await open(t, `${url}/#experiments?scenario=this-cluster`, { expected: /status of (404|50[0234])|net::ERR_/ });
+  const editor = field(page, "Scenario");
+  await editor.fill((await editor.inputValue()).replace(/\{at: 10s.*/, "{at: 2s, for: 3s, do: proc.wipe, on: eu-west-2}"));
+  await press(page, "Run on this cluster…");
+  await press(page, /^Start/);
+  await says(page, "eu-west-2 is down");
+  await page.getByRole("link", { name: "Go to the report" }).click({ timeout: 180_000 });
+  await page.frameLocator("iframe").getByRole("heading", { name: /Passed/ }).waitFor();
+  await sees(page, "The cluster has no faults.");
+  await hearsay("cluster", "ready", "--wait", "1m");
+});
+
+test("a scenario that would wipe half of the containers is refused before it starts", async (t) => {
+  const page = await open(t, `${url}/#experiments?scenario=this-cluster`);
+  const editor = field(page, "Scenario");
+  await editor.fill((await editor.inputValue()).replace(/\{at: 10s.*/, "{at: 2s, for: 3s, do: proc.wipe, on: all_but(us-east)}"));
+  await press(page, "Run on this cluster…");
+  await sees(page, "so wipe less than half");
+  assert.equal(await button(page, /^Start/).count(), 0);
+});
+
 test("an experiment shows its name and its values, and a heal leaves it not checked", async (t) => {
   const page = await open(t, url, { expected: /ERR_NETWORK_CHANGED/ });
   const run = hearsay("chaos", "run", "sim/web/test/isolation.yaml", "--target", "dev", "--report", "none");
