@@ -61,7 +61,7 @@ test("a node that returns with a new id has not left", async () => {
 });
 
 test("an event that the page has not watched does not claim its time", async () => {
-  const { observe } = await load("history.ts");
+  const { observe, lookAway } = await load("history.ts");
   const restarted = (second, id) => {
     const cluster = state(second);
     cluster.nodes[0].status.started = id;
@@ -69,7 +69,9 @@ test("an event that the page has not watched does not claim its time", async () 
   };
   observe(state(0));
   assert.equal(restarted(1, "second").late, false);
-  assert.equal(restarted(20, "third").late, true);
+  assert.equal(restarted(10, "third").late, false, "a slow poll is no break");
+  lookAway();
+  assert.equal(restarted(20, "fourth").late, true);
 });
 
 test("a quoted text is bounded, visible, and cannot reverse its sentence", async () => {
