@@ -21,7 +21,7 @@ import (
 
 // readsCaches reports whether w may have gets that the caches of workers-kv answer.
 func readsCaches(cfg *sim.Config, w *sim.Workload) bool {
-	return cfg.Profile == profile.WorkersKV && w.Sessions > 0 && !w.Bookmark && w.Makes(consistency.Get)
+	return cfg.Profile == profile.WorkersKV && w.Sessions > 0 && !w.Bookmark && w.Gets()
 }
 
 // cacheNotes says so if the caches of workers-kv were filling up for more than half of the time in

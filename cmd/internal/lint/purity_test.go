@@ -52,6 +52,7 @@ var allowedVars = map[string]string{
 	"sim/report.formulaStart":      "a regular expression likewise",
 	"sim/report.lineBreak":         "a regular expression likewise",
 	"sim/report.markup":            "a regular expression likewise",
+	"sim.increment":                "the two steps of a counter, which flows only read",
 	"sim.cloudJitter":              "a quantile table, passed whole to methods that only look it up",
 	"sim.noisyDisk":                "a quantile table likewise",
 	"sim/engine.valueSizes":        "a quantile table likewise",

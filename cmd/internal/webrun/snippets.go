@@ -13,7 +13,6 @@ import (
 	"hearsay/cmd/internal/live"
 	"hearsay/node/fault"
 	"hearsay/sim"
-	"hearsay/sim/consistency"
 	"hearsay/sim/examples"
 	"hearsay/sim/scenario"
 )
@@ -49,7 +48,7 @@ const readLatency = "latency, kind: get, quantile: [p50, p99]"
 
 // mayRead reports false if a run certainly has no get.
 func mayRead(cfg sim.Config) bool {
-	reads := func(w sim.Workload) bool { return w.Makes(consistency.Get) }
+	reads := func(w sim.Workload) bool { return w.Gets() }
 	return len(cfg.Workloads) == 0 || len(cfg.Script) > 0 || slices.ContainsFunc(cfg.Workloads, reads)
 }
 
