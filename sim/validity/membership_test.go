@@ -24,9 +24,11 @@ script:
     - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}`)
 	})
 	// The first write lets more than a lease pass. The grantor passes writes on to the removed
-	// node, so only a write that is acknowledged at once can be missed.
+	// node, so only a write that is acknowledged at once can be missed. The removed node's
+	// lease has gaps, so Ann tries several moments.
 	t.Run("a grantor misses the epoch for seconds, and gives it new leases", func(t *testing.T) {
-		mustHold(t, head+`faults:
+		for _, at := range []string{"10.5s", "10.7s", "10.9s", "11.1s"} {
+			mustHold(t, head+`faults:
   - {at: 2s, for: 10s, do: net.epoch_loss, p: 100%, link: "all -> us-east-1"}
   - {at: 2s, for: 10s, do: net.epoch_loss, p: 100%, link: "all -> us-east-3"}
   - {at: 2s, for: 14s, do: net.partition, groups: [us-east-1, us-east-2]}
@@ -34,8 +36,9 @@ script:
 script:
   steps:
     - {at: 3s, who: Cem, do: put, key: other, value: old, node: us-east-2, model: all}
-    - {at: 11s, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
+    - {at: `+at+`, who: Ann, do: put, key: k, value: new, node: us-east-2, model: all}
     - {after: 1ms, who: Bob, do: get, key: k, node: us-east-1}`)
+		}
 	})
 }
 
