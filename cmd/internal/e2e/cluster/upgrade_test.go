@@ -34,7 +34,8 @@ var nextRelease = []struct{ file, anchor, insert string }{
 	{"gossip/wire/batch.go", `c.More(b.Kind != gossip.FreshBatch`, ` || true`}, // the fields before the new one are optional
 	{"gossip/wire/batch.go", `c.More(len(b.Stubs) > 0`, ` || true`},
 	{"gossip/wire/batch.go", `c.More(b.IsRumor`, ` || true`},
-	{"gossip/wire/batch.go", `&b.Tag, 0, math.MaxUint32)`, `
+	{"gossip/wire/batch.go", `c.More(b.Unawaited`, ` || true`},
+	{"gossip/wire/batch.go", `"unawaited", &b.Unawaited)`, `
 		if zone := "a new field"; c.More(true) { c.label("zone", &zone) }`},
 	{"gossip/wire/wire.go", `"log batch", c.logBatch) ||`, `
 		tryKind(c, m, 200, "news", func(what string, n *News) { defer c.End(c.Begin(what)); c.label("text", &n.Text) }) ||`},
