@@ -343,8 +343,10 @@ test("a namespace beyond the first page of 1,000 can be chosen", async (t) => {
   };
   await Promise.all(Array.from({ length: 20 }, create));
   await press(sheet, "List again");
-  await sheet.getByRole("option", { name: "a999", exact: true }).waitFor({ state: "attached" });
-  assert.equal(await field(sheet, "Namespace").getByRole("option").count(), 1001);
+  // The first list may have been made while the namespaces were being created.
+  const options = field(sheet, "Namespace").getByRole("option");
+  await options.nth(1000).waitFor({ state: "attached" });
+  assert.equal(await options.count(), 1001);
   await select(sheet, "Namespace", "notes");
   await press(sheet, "k");
   await shows(page, "x");
