@@ -124,18 +124,20 @@ func (c *cutoffs) Surviving(vector store.VersionVector) (lowered store.VersionVe
 // counted in the version vector.
 const maxRowsAboveGaps = 1 << 16
 
-// HeldRanges lists which writes of the node id this node has, for a ballot that removes that node.
-// It reports false if too many of those writes arrived out of order to be listed.
-func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok bool) {
-	above := c.replica.RowsAboveGaps(id, maxRowsAboveGaps)
+// HeldRanges implements membership.Owner.Held. It reports false if too many of the writes arrived
+// out of order to be listed.
+func (c *cutoffs) HeldRanges(of func(store.NodeID) bool) (ranges []membership.SeqRange, ok bool) {
+	above := c.replica.RowsAboveGaps(of, maxRowsAboveGaps)
 	if len(above) == maxRowsAboveGaps {
 		return nil, false
 	}
 	for _, row := range above {
 		ranges = append(ranges, membership.SeqRange{Origin: row.Origin, From: row.Seq - 1, Through: row.Seq})
 	}
-	for _, dot := range c.replica.VersionVector().Of(id) {
-		ranges = append(ranges, membership.SeqRange{Origin: dot.Origin, Through: dot.Seq})
+	for _, dot := range c.replica.VersionVector() {
+		if of(dot.Origin.Node) {
+			ranges = append(ranges, membership.SeqRange{Origin: dot.Origin, Through: dot.Seq})
+		}
 	}
 	return membership.Union(ranges), true
 }

@@ -30,10 +30,10 @@ func (r replica) logEntry(e *store.Entry, result outcome) {
 }
 
 // RowsAboveGaps implements gossip.Replica.
-func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
-	found, err := r.n.store.RowsAboveGaps(node, limit)
+func (r replica) RowsAboveGaps(of func(store.NodeID) bool, limit int) []store.LogRow {
+	found, err := r.n.store.RowsAboveGaps(of, limit)
 	if err != nil {
-		r.n.failf("rows of %s above gaps: %w", node, err)
+		r.n.failf("rows above gaps: %w", err)
 		return nil
 	}
 	if len(found) == limit {
@@ -41,7 +41,7 @@ func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
 	}
 
 	for _, row := range r.n.step.logged {
-		if row.Origin.Node == node {
+		if of(row.Origin.Node) {
 			found = append(found, row)
 		}
 	}

@@ -70,10 +70,10 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 }
 
 // RowsAboveGaps implements store.Store.
-func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, error) {
+func (s *Store) RowsAboveGaps(of func(store.NodeID) bool, limit int) ([]store.LogRow, error) {
 	var found []store.LogRow
 	for _, o := range slices.SortedFunc(maps.Keys(s.logs), store.Origin.Compare) {
-		if o.Node != node {
+		if !of(o.Node) {
 			continue
 		}
 		for _, row := range s.logs[o].after(s.vector.At(o)) {

@@ -56,12 +56,12 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 }
 
 // RowsAboveGaps implements store.Store.
-func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, error) {
+func (s *Store) RowsAboveGaps(of func(store.NodeID) bool, limit int) ([]store.LogRow, error) {
 	s.mu.Lock()
-	vector := s.vector.Of(node).Clone()
+	vector := s.vector.Clone()
 	s.mu.Unlock()
 	return s.read(func() ([]store.LogRow, error) {
-		rows, err := rowsAboveGaps(s.db, node, vector, limit)
+		rows, err := rowsAboveGaps(s.db, of, vector, limit)
 		return rows, corrupt(err)
 	})
 }
@@ -209,8 +209,8 @@ func readRows(r pebble.Reader, origin store.Origin, after, covered uint64, limit
 	return found, err
 }
 
-func rowsAboveGaps(r pebble.Reader, node store.NodeID, vector store.VersionVector, limit int) (found []store.LogRow, err error) {
-	start, end := span(appendText([]byte{kindLog}, string(node))).bounds()
+func rowsAboveGaps(r pebble.Reader, of func(store.NodeID) bool, vector store.VersionVector, limit int) (found []store.LogRow, err error) {
+	start, end := span(kindLog).bounds()
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: end})
 	if err != nil {
 		return nil, err
@@ -220,6 +220,11 @@ func rowsAboveGaps(r pebble.Reader, node store.NodeID, vector store.VersionVecto
 		origin, seq, err := parseRowKey(it.Key())
 		if err != nil {
 			return nil, err
+		}
+		if !of(origin.Node) {
+			_, nextNode := span(appendText([]byte{kindLog}, string(origin.Node))).bounds()
+			ok = it.SeekGE(nextNode)
+			continue
 		}
 		if covered := vector.At(origin); seq <= covered {
 			ok = it.SeekGE(rowKey(origin, covered+1))

@@ -264,7 +264,7 @@ func testCallsAfterClose(t *testing.T, s store.Store, _ func() store.Store) {
 	_, calls["Get"] = s.Get(key("a"))
 	_, calls["Scan"] = s.Scan(store.Key{}, store.Key{}, 1)
 	_, calls["Rows"] = s.Rows(fra, 0, 1)
-	_, calls["RowsAboveGaps"] = s.RowsAboveGaps(fra.Node, 1)
+	_, calls["RowsAboveGaps"] = s.RowsAboveGaps(func(store.NodeID) bool { return true }, 1)
 	_, calls["VersionVector"] = s.VersionVector()
 	_, calls["Trimmed"] = s.Trimmed()
 	_, calls["Newest"] = s.Newest()

@@ -132,9 +132,9 @@ func (m *model) rowsAfter(o store.Origin, after uint64, limit int) (found []stor
 	return found
 }
 
-func (m *model) rowsAboveGaps(node store.NodeID) (found []store.LogRow) {
+func (m *model) rowsAboveGaps(of func(store.NodeID) bool) (found []store.LogRow) {
 	for d, r := range m.rows {
-		if d.Origin.Node == node && d.Seq > m.vector.At(d.Origin) {
+		if of(d.Origin.Node) && d.Seq > m.vector.At(d.Origin) {
 			found = append(found, store.LogRow{Origin: d.Origin, Row: r})
 		}
 	}
@@ -170,8 +170,9 @@ func (m *model) compare(s store.Store) error {
 		}
 	}
 	for _, node := range someNodes {
-		if got, err := s.RowsAboveGaps(node, noLimit); err != nil || !slices.Equal(got, m.rowsAboveGaps(node)) {
-			return fmt.Errorf("RowsAboveGaps(%q) = %v, %v, want %v", node, got, err, m.rowsAboveGaps(node))
+		others := func(id store.NodeID) bool { return id != node }
+		if got, err := s.RowsAboveGaps(others, noLimit); err != nil || !slices.Equal(got, m.rowsAboveGaps(others)) {
+			return fmt.Errorf("RowsAboveGaps of all but %q = %v, %v, want %v", node, got, err, m.rowsAboveGaps(others))
 		}
 	}
 	return m.compareDigest(s)
