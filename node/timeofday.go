@@ -58,7 +58,8 @@ type timeOfDay struct {
 	started      bool
 	// first is the reading of the first step, by which the node sees a jump until started is set.
 	first clock.Reading
-	// steppedAt is the monotonic time at which the node last saw a step of its wall clock, or 0.
+	// steppedAt is the monotonic time at which the node last saw a step of its wall clock, or 0. A
+	// reported suspension counts too, because it also voids the readings of the peers' clocks.
 	steppedAt time.Duration
 	// doubtSince is the monotonic time from which longestDoubt counts.
 	doubtSince time.Duration
@@ -83,7 +84,7 @@ func (n *Node) advanceTimes(previous clock.Reading) {
 		n.clocks.doubt(now.Mono)
 	}
 	slept := now.Slept - previous.Slept
-	if (step - slept).Abs() > n.cfg.MaxSkew/2 {
+	if max((step-slept).Abs(), slept) > n.cfg.MaxSkew/2 {
 		d.steppedAt = now.Mono
 	}
 	d.lastBelieved.Wall += int64(slept)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/store"
 )
@@ -278,6 +279,27 @@ func TestTTLAfterAJump(t *testing.T) {
 				t.Errorf("Write = %v with a TTL that counts from %v ahead, want nil and %v", err, ahead, tt.ahead)
 			}
 		})
+	}
+}
+
+// A machine is frozen without its system's knowledge, asks for a peer's clock, and is suspended for
+// as long again. The answer then shows the time that the node has kept.
+func TestAnswerFromBeforeASuspensionIsNoWitness(t *testing.T) {
+	const pause = 5 * time.Second
+	p := formedPair(t, withThird)
+	p.partitioned = true
+	p.now.Wall += int64(pause)
+	p.run(10 * time.Millisecond)
+	early := &gossip.ClockProbe{Sent: p.now.Mono, Wall: p.now.Wall}
+
+	p.now.Wall += int64(pause)
+	p.now.Slept += pause
+	p.run(10 * time.Millisecond)
+	p.nodes["b"].Apply(p.now, node.Received{From: "a", Message: early})
+	p.nodes["b"].Apply(p.now, node.Received{From: "c", Message: &gossip.ClockProbe{Sent: p.now.Mono, Wall: p.now.Wall}})
+	p.run(time.Second)
+	if ahead, err := p.writeWithTTL("b"); err != nil || ahead != 0 {
+		t.Errorf("Write = %v with a TTL that counts from %v ahead, want nil and 0", err, ahead)
 	}
 }
 
