@@ -128,6 +128,21 @@ func TestSyncInterval(t *testing.T) {
 			t.Error("a write at level all is not synced")
 		}
 	})
+	t.Run("the clock has jumped", func(t *testing.T) {
+		n, st := start(t)
+		step(t, n, syncDue)
+		jumped := syncDue
+		jumped.Wall += int64(time.Hour)
+		n.Apply(jumped, node.PeerUp{Peer: gossip.Peer{ID: "c", Region: "r"}})
+		step(t, n, jumped)
+		w := put("other", "w")
+		w.Ack = node.AckLocal
+		write(t, n, jumped, w)
+		if st.Unsynced() {
+			t.Error("the first write after the jump is not synced")
+		}
+		wantUnsynced(t, st, write(t, n, jumped, w))
+	})
 	t.Run("a peer waits", func(t *testing.T) {
 		n, st := start(t)
 		n.Apply(at(100), node.Received{From: "b", Message: &gossip.Status{RequestFull: true}})
