@@ -113,8 +113,10 @@ func describeType(v reflect.Value) string {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Duration]():
 		return "a time such as 200ms"
-	case v.CanInt(), v.CanUint():
+	case v.CanInt():
 		return "a whole number"
+	case v.CanUint():
+		return fmt.Sprintf("a whole number from 0 to %d", uint64(math.MaxUint64)>>(64-v.Type().Bits()))
 	case v.Kind() == reflect.Bool:
 		return "true or false"
 	}

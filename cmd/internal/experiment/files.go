@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -62,6 +63,22 @@ func checkWritable(dir string) error {
 		return fmt.Errorf("%s is not writable: %w", dir, err)
 	}
 	return nil
+}
+
+// CheckDir fails if this process can neither write to dir nor create it. It creates nothing.
+func CheckDir(dir string) error {
+	if dir == "" {
+		return errors.New("the name of the directory is empty")
+	}
+	switch info, err := os.Stat(dir); {
+	case errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir:
+		return CheckDir(filepath.Dir(dir))
+	case err != nil:
+		return err
+	case !info.IsDir():
+		return fmt.Errorf("%s is not a directory", dir)
+	}
+	return checkWritable(dir)
 }
 
 // WritePlan writes p to a file that the user has named, which must not be a symbolic link.
