@@ -18,8 +18,8 @@ func newClusterConflicts(ports *address) *cobra.Command {
 		Use:   "conflicts",
 		Short: "List the conflicts between writes that nodes have resolved",
 		Long: `List the conflicts that nodes have resolved. A conflict is two writes to a key of which neither
-node had the other. The later write wins. To bring the losing value back, write it again.
-Replication skips overwritten versions, so after a partition only the last ones are listed.
+node had the other. The write with the later timestamp wins. To bring the losing value back, write
+it again. Replication skips overwritten versions, so after a partition only the last ones are listed.
 
 Each node keeps the last 1024 conflicts since it started. The command prints both values up to 64
 bytes beyond their first difference, but at most 1 KiB. "Perhaps" in the output means that the later

@@ -18,9 +18,10 @@ func newRoot() *cobra.Command {
 		Use:   "hearsay",
 		Short: "A simulator of geo-distributed, eventually consistent replication",
 		Long: `hearsay is a simulator of geo-distributed, eventually consistent replication, modeled on Cloudflare
-Workers KV, whose nodes also run for real. Use it to run a cluster on your machine (dev, or 'docker
-compose up' in the repository), for chaos and partition experiments (chaos, sim), and to teach
-consistency models (sim lesson). It also tests Workers (worker), and runs production clusters (node).
+Workers KV. The same code runs as a real cluster. Use hearsay to run a cluster on your machine (dev,
+or 'docker compose up' in the repository), for chaos and partition experiments (chaos, sim), and to
+teach consistency models (sim lesson). It also tests Workers (worker), and runs production clusters
+(node).
 
 Every flag can also be set as an environment variable; for example, --log-format is
 HEARSAY_LOG_FORMAT. If a flag means something else in another command, its help names a variable
