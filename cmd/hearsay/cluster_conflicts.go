@@ -22,8 +22,9 @@ node had the other. The write with the later timestamp wins. To bring the losing
 it again. Replication skips overwritten versions, so after a partition only the last ones are listed.
 
 Each node keeps the last 1024 conflicts since it started. The command prints both values up to 64
-bytes beyond their first difference, but at most 1 KiB. "Perhaps" in the output means that the later
-writer may have seen the earlier write.
+bytes beyond their first difference, and leaves out a common beginning of over 1 KiB. If the values
+are equal, the writes can still differ in their metadata or expiration. "Perhaps" in the output means
+that the later writer may have seen the earlier write.
 
 The command queries the nodes in --admin, by default all nodes of 'hearsay dev'. If some nodes
 do not respond, it lists what the others report and exits with code 4.`,
@@ -83,6 +84,12 @@ func excerpt(e node.Excerpt) string {
 		return "a deletion"
 	case e.Prefix == "" && e.Bytes > 0: // a large value
 		return fmt.Sprintf("%d bytes", e.Bytes)
+	case e.Offset > 0: // the prefix ends before the difference
+		part := node.TextPrefix([]byte(e.Part), 2*node.ShortExcerpt)
+		if int64(e.Offset+len(part)) < e.Bytes {
+			return fmt.Sprintf("…%q… (%d bytes)", part, e.Bytes)
+		}
+		return fmt.Sprintf("…%q (%d bytes)", part, e.Bytes)
 	case int64(len(e.Prefix)) < e.Bytes:
 		return fmt.Sprintf("%q… (%d bytes)", e.Prefix, e.Bytes)
 	}
