@@ -102,7 +102,7 @@ func (p *page) Answer(a Answer) error {
 		p.state.Reason = f.Headline()
 	}
 	p.state.Passed = a.Code == scenario.Passed
-	p.state.Result = a.String()
+	p.state.Result = Answer{Summary: a.Summary, Columns: a.Columns}.String() // a browser cannot open the paths
 	p.mu.Unlock()
 	return p.Display.Answer(a)
 }
