@@ -351,6 +351,26 @@ test("a flow takes a fault and a metric from the list, once for a double click",
   await report.locator("#results").getByText("Writes that lose a conflict").first().waitFor();
 });
 
+test("Add finds its place in any form of the list", async (t) => {
+  const { page, editor } = await openTab(t, "?scenario=my-scenario");
+  await page.getByText("Add a fault or a metric").click();
+  const file = join(await directory(t), "small.yaml");
+  for (const list of [
+    "faults:\n  at: 1s\n  # a single item\n  do: net.isolate\n  on: us-east",
+    "faults: {do: net.isolate,\n  on: us-east}",
+    "faults:\n-\n  do: net.isolate\n  on: us-east",
+    "faults :\n    - {do: net.isolate, on: us-east}",
+    `faults:\n${"#".repeat(60)}`,
+  ]) {
+    await editor.fill(small(list, "workload: {arrival: 1/s}"));
+    await button(page, /^Add: Crash nodes/).click();
+    const text = await editor.inputValue();
+    assert.match(text, /proc\.crash/);
+    await writeFile(file, text);
+    await hearsay("sim", "run", file, "--report", `${file}.html`);
+  }
+});
+
 test("the page says so if its server has stopped, which leaves no command behind", async (t) => {
   const { cluster, page, editor } = await openTab(t, "?scenario=packet-loss", { expected: /net::ERR_/ });
   await editor.fill(endless);
