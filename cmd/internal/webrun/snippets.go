@@ -84,7 +84,8 @@ func (s *Server) serveSnippets(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	offered, err := snippetsFor(all[i].Text, oneProcess)
+	run, _ := time.ParseDuration(r.FormValue("run")) // the user may be typing it
+	offered, err := snippetsFor(all[i].Text, run, oneProcess)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
@@ -93,8 +94,9 @@ func (s *Server) serveSnippets(w http.ResponseWriter, r *http.Request) {
 }
 
 // snippetsFor returns the lines that the parser accepts in a built-in scenario, with times that fit
-// its length. If it is meant for a cluster in one process, they must work there too.
-func snippetsFor(text string, oneProcess bool) (snippets, error) {
+// its length. If run is positive, the faults also fit a run that the user has shortened to that. If
+// the scenario is meant for a cluster in one process, they must work there too.
+func snippetsFor(text string, run time.Duration, oneProcess bool) (snippets, error) {
 	dir, err := newRunDir()
 	if err != nil {
 		return snippets{}, err
@@ -104,7 +106,9 @@ func snippetsFor(text string, oneProcess bool) (snippets, error) {
 	if err != nil {
 		return snippets{}, err
 	}
-	part := func(parts time.Duration) string { return fault.FormatDuration(roughly(c.Config.For / parts)) }
+	if run <= 0 || run > c.Config.For {
+		run = c.Config.For
+	}
 
 	offered := snippets{Faults: []snippet{}, Metrics: []snippet{}}
 	for _, fields := range faultFields {
@@ -113,12 +117,12 @@ func snippetsFor(text string, oneProcess bool) (snippets, error) {
 		if oneProcess && !live.WorksInOneProcess(spec) {
 			continue
 		}
-		line := fmt.Sprintf("{at: %s, for: %s, do: %s}", part(6), part(3), fields)
+		line := fmt.Sprintf("{at: %s, for: %s, do: %s}", roughly(run/6), roughly(run/3), fields)
 		if _, err := caseWith(text, dir, "faults", line); err == nil {
 			offered.Faults = append(offered.Faults, snippet{Line: line, About: spec.Kind().Summary})
 		}
 	}
-	for _, ways := range metricFields(part(15)) {
+	for _, ways := range metricFields(roughly(c.Config.For / 15)) {
 		if isOfReads := ways[0] == readLatency || strings.HasPrefix(ways[0], "stale"); isOfReads && !mayRead(c.Config) {
 			continue
 		}
@@ -134,7 +138,7 @@ func snippetsFor(text string, oneProcess bool) (snippets, error) {
 }
 
 // roughly returns the greatest of the durations 1, 2, 5, 10, 20 ms and so on that is at most d.
-func roughly(d time.Duration) time.Duration {
+func roughly(d time.Duration) string {
 	found := time.Millisecond
 	for unit := time.Millisecond; unit <= d; unit *= 10 {
 		for _, factor := range []time.Duration{1, 2, 5} {
@@ -143,7 +147,7 @@ func roughly(d time.Duration) time.Duration {
 			}
 		}
 	}
-	return found
+	return fault.FormatDuration(found)
 }
 
 // caseWith reads a scenario with one more item at the start of one of its lists.

@@ -371,6 +371,19 @@ test("Add finds its place in any form of the list", async (t) => {
   }
 });
 
+test("the offered faults lie within a run that the user has shortened", async (t) => {
+  const { page, editor } = await openTab(t, "?scenario=my-scenario");
+  await page.getByText("Add a fault or a metric").click();
+  for (const [time, want] of [
+    ["time: 3s", "at: 500ms, for: 1s"],
+    ["time: {warmup: 20s, run: 6s}", "at: 1s, for: 2s"],
+    ["time:\n  warmup: 20s\n  run: 1.5s", "at: 200ms, for: 500ms"],
+  ]) {
+    await editor.fill(small(time));
+    await sees(page, `{${want}, do: proc.crash`);
+  }
+});
+
 test("the page says so if its server has stopped, which leaves no command behind", async (t) => {
   const { cluster, page, editor } = await openTab(t, "?scenario=packet-loss", { expected: /net::ERR_/ });
   await editor.fill(endless);

@@ -84,7 +84,7 @@ export function Bench({ example, catalogue }: { example: Example; catalogue: Cat
           {undo && <button onClick={undo}>Undo my changes</button>}
           {redo && <button onClick={redo}>Redo my changes</button>}
         </div>
-        <SnippetList name={name} add={add} />
+        <SnippetList name={name} text={text} add={add} />
         <Copy label="The same in a terminal" text={commandOf(name, run?.mode ?? "simulate")} />
       </div>
       <Result example={example} text={text} run={run} isBusy={isBusy} />

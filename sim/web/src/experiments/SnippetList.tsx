@@ -8,10 +8,17 @@ import { load, type Snippet, type Snippets } from "./catalogue";
 /** Adds a line to a list of the scenario. */
 type Add = (field: string, line: string) => void;
 
-export function SnippetList({ name, add }: { name: string; add: Add }) {
+/** Returns the length of the run in "time: 5s" or "time: {run: 5s}", or "" if it finds none. */
+const lengthOf = (text: string) => text.match(/^time: *(?:(?:.|\n )*?\brun: *)??(\d[\w.]*)/m)?.[1] ?? "";
+
+export function SnippetList({ name, text, add }: { name: string; text: string; add: Add }) {
   const [isWanted, setWanted] = useState(false);
+  const length = lengthOf(text);
   // The server tries each line on the scenario, which takes a moment for a large one.
-  const { value, error } = useLoad(async () => (isWanted ? load<Snippets>(`snippets/${name}`) : undefined), [isWanted]);
+  const { value, error } = useLoad(
+    async () => (isWanted ? load<Snippets>(`snippets/${name}?run=${length}`) : undefined),
+    [isWanted, length],
+  );
   return (
     <details class="snippets" onToggle={() => setWanted(true)}>
       <summary>Add a fault or a metric</summary>
