@@ -18,3 +18,13 @@ export function remember(key: string, text: string, store: Store = "localStorage
     // The caller's copy in memory still serves this visit.
   }
 }
+
+/** Returns a list that is kept as JSON, unless it is missing or damaged. */
+export function recallList<T>(key: string, store?: Store): T[] | undefined {
+  try {
+    const list = JSON.parse(recall(key, store) ?? "null");
+    return Array.isArray(list) ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -62,3 +62,13 @@ test("a slider that is moved quickly runs only the first and the last setting", 
   assert.equal(await page.evaluate(() => window.runs), 2);
   assert.equal(await page.getByRole("slider").first().inputValue(), String(last));
 });
+
+test("the course starts although the browser's storage is damaged", async (t) => {
+  const page = await visit(t, "#lessons");
+  await page.evaluate(() => {
+    sessionStorage.setItem("hearsay-runs", '[["cut off');
+    localStorage.setItem("hearsay.finished/some/directory", "{}");
+  });
+  await page.reload();
+  await sees(page, /^0 of \d+ finished/);
+});

@@ -2,22 +2,13 @@
 // may in a frame or a private window, progress lasts until the page is closed.
 
 import { useLayoutEffect, useState } from "preact/hooks";
-import { recall, remember } from "../storage";
+import { recallList, remember } from "../storage";
 
 /** One host may serve several courses, so the key has the directory of this one. */
 const storageKey = `hearsay.finished${new URL(".", location.href).pathname.slice(0, -1)}`;
+const stored = () => recallList<string>(storageKey);
 const listeners = new Set<() => void>();
 let finished: ReadonlySet<string> = new Set(stored());
-
-/** Returns the stored ids, if there is a valid list. */
-function stored(): string[] | undefined {
-  try {
-    const ids = JSON.parse(recall(storageKey) ?? "null");
-    return Array.isArray(ids) ? ids : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 function show(ids?: string[]) {
   finished = new Set(ids);
