@@ -103,6 +103,11 @@ test("a sign-in page in place of the lessons is reported in plain words", async 
   await sees(page, "Consistency model");
 });
 
+test("other JSON in place of the lessons is reported in plain words", async (t) => {
+  const page = await visitWith(t, "#glossary", "lessons.json", (route) => route.fulfill({ json: { error: "sign in" } }));
+  await sees(page, /lessons.json is incomplete or damaged/);
+});
+
 const failures = {
   "never answers": () => {},
   "answers 503": (_, response) => response.writeHead(503).end(),
