@@ -109,3 +109,15 @@ test("the map marks a cut within a region, and counts equal faults", async () =>
   const marks = faultsAt({ nodes, regions: ["a", "b"], links: [{}], faults }, nodes[0]);
   assert.deepEqual(new Set(marks), new Set(["net.cut", "2 × net.delay 1s"]));
 });
+
+test("the log takes back the end of an experiment that was only silent", async () => {
+  const { observe } = await load("history.ts");
+  const log = (verdict) => observe({ ...state(0), experiment: { id: "e", name: "x", verdict } }).events.map((e) => e.text);
+  const running = "The experiment “x” is running.";
+  observe(state(0));
+  assert.deepEqual(log(), [running]);
+  assert.deepEqual(log("Silent at 2 s."), [running, "The experiment “x” has ended. Silent at 2 s."]);
+  assert.deepEqual(log(), [running]);
+  log("Silent at 9 s.");
+  assert.deepEqual(log("Passed."), [running, "The experiment “x” has ended. Passed."]);
+});

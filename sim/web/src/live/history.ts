@@ -74,6 +74,11 @@ export function observe(now: Cluster): History {
     text,
     bad,
   }));
+  const retracted = retractedVerdict(previous, now);
+  if (retracted) {
+    const entry = events.findLast((e) => e.text === retracted);
+    events = events.filter((e) => e !== entry);
+  }
   if (found.length > 0) events = [...events, ...found].slice(-maxEvents);
   previous = now;
   history = { samples, events };
@@ -138,8 +143,15 @@ function changes(before: Cluster | undefined, now: Cluster): Change[] {
 }
 
 function experimentChanges({ experiment: before }: Cluster, { experiment: now }: Cluster): Change[] {
-  if (!now || (now.id === before?.id && now.verdict === before.verdict)) return [];
+  if (!now || (now.id === before?.id && (!now.verdict || now.verdict === before.verdict))) return [];
   return [[describeExperiment(now), Boolean(now.verdict) && !now.passed]];
+}
+
+/** Returns the log's text for an experiment that was taken for dead, and has now been heard again. */
+function retractedVerdict(before: Cluster | undefined, { experiment: now }: Cluster): string | undefined {
+  const earlier = before?.experiment;
+  if (!earlier?.verdict || earlier.id !== now?.id || earlier.verdict === now.verdict) return undefined;
+  return describeExperiment(earlier);
 }
 
 function nodeChanges(before: Cluster, now: Cluster): Change[] {
