@@ -351,3 +351,11 @@ test("a namespace beyond the first page of 1,000 can be chosen", async (t) => {
   await press(sheet, "k");
   await shows(page, "x");
 });
+
+test("titles that differ only in their spaces can be told apart", async (t) => {
+  const { page, sheet } = await openKeys(t, [{ key: "k", value: "x" }]);
+  await answer(page, () => press(sheet, "New namespace"), "notes ");
+  await sees(sheet, "The node listed no keys.");
+  assert.deepEqual(await field(sheet, "Namespace").getByRole("option").allTextContents(), ["notes", "notes␣"]);
+  assert.match(await answer(page, () => press(sheet, "Delete namespace"), false), /^Delete “notes␣”/);
+});

@@ -3,7 +3,7 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Problem, Select } from "../../controls";
 import { useLoad } from "../../hooks";
-import { brief, get, isRunning, kv, type Key } from "../api";
+import { brief, get, isRunning, kv, visible, type Key } from "../api";
 import { isReady, responds, type Cluster } from "../cluster";
 import { KeyEditor } from "./KeyEditor";
 import { KeyList } from "./KeyList";
@@ -101,6 +101,7 @@ export function Keys({ cluster, watched, watch }: Props) {
           <Select
             label="Namespace"
             options={[...new Set([...all.map((n) => n.title), title])]}
+            name={visible}
             value={title}
             set={(other) => goTo({ namespace: other, key: undefined })}
           />

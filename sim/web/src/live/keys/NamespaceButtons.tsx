@@ -1,7 +1,7 @@
 // Creates, renames and deletes namespaces.
 
 import { Problem } from "../../controls";
-import { send } from "../api";
+import { send, visible } from "../api";
 import { goTo, update, useAttempt } from "./state";
 
 export interface Namespace {
@@ -30,7 +30,7 @@ export function NamespaceButtons({ path, namespace, renamed, changed }: Props) {
     if (title) run(() => send("PUT", `${path}/${id}`, { title }).then(() => renamed(title)));
   }
   function remove({ id, title }: Namespace) {
-    if (confirm(`Delete “${title}” with all its keys, in every region?`))
+    if (confirm(`Delete “${visible(title)}” with all its keys, in every region?`))
       run(() => send("DELETE", `${path}/${id}`).then(() => update({ key: undefined, edits: {} })));
   }
   return (
