@@ -10,7 +10,7 @@ import { answer, card, chaos, dev } from "./live.js";
 const hugeNumber = "1152921504606846977";
 
 /** Starts a cluster with some keys in the namespace "notes", and opens the sheet. `stored` returns a key as us-east has it. */
-async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height: 800 } } = {}) {
+async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height: 800 }, expected = /status of 40[04]/ } = {}) {
   const cluster = await dev(t, 2, 1, ...flags);
   const all = `${cluster.regions[0].nodes[0].api}/client/v4/accounts/a/storage/kv/namespaces`;
   async function send(method, url, body, level = "all") {
@@ -27,7 +27,7 @@ async function openKeys(t, keys, { flags = [], viewport = { width: 1280, height:
     const metadata = atob(response.headers.get("Hearsay-Metadata") ?? "");
     return { value: Buffer.from(await response.arrayBuffer()), metadata, expiration: Number(response.headers.get("Expiration")) };
   }
-  const page = await open(t, cluster.page, { viewport, expected: /status of 40[04]/ });
+  const page = await open(t, cluster.page, { viewport, expected });
   await press(page, "Keys");
   return { cluster, page, sheet: card(page, "Keys"), put, stored, notes, send };
 }
@@ -358,4 +358,20 @@ test("titles that differ only in their spaces can be told apart", async (t) => {
   await sees(sheet, "The node listed no keys.");
   assert.deepEqual(await field(sheet, "Namespace").getByRole("option").allTextContents(), ["notes", "notes␣"]);
   assert.match(await answer(page, () => press(sheet, "Delete namespace"), false), /^Delete “notes␣”/);
+});
+
+test("a write that a crash interrupts does not look as if it had succeeded", async (t) => {
+  const { cluster, page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { expected: /status of (404|50\d)/ });
+  await press(sheet, "k");
+  await shows(page, "old");
+  await field(sheet, "Content").fill("mine");
+  await page.route(/values\/k/, async (route) => {
+    if (route.request().method() === "PUT") await chaos(cluster, "crash", "us-east-1", "--for", "1h");
+    await route.continue();
+  });
+  await press(sheet, "Write key");
+  await sees(sheet, "us-east-1 is down.");
+  await chaos(cluster, "heal");
+  await shows(page, "mine");
+  await sees(sheet, "You have changes that are not written.");
 });

@@ -10,7 +10,7 @@ import { WholeValue } from "../Value";
 import { deleteValue, readValue, writeValue, type Receipt, type Stored } from "../values";
 import { fieldsOf, minTTL, putOf, storedBy, whyNotText, type Edits } from "./draft";
 import type { Replica } from "./KeyList";
-import { currentState, goTo, update, useAttempt, written, type State } from "./state";
+import { currentState, goTo, hasEdits, update, useAttempt, written, type State } from "./state";
 
 const unixTime = () => Date.now() / 1000;
 
@@ -107,8 +107,10 @@ export function KeyEditor({ replica: { node, id, path, reloads }, opened, edits,
   function status() {
     if (isPending) return `Waiting for ${node.name} …`;
     if (read?.hidden) return `${node.name} has a newer write, which the profile hides from reads.`;
-    if (done?.key === opened && done.version === read?.version && Object.keys(edits).length === 0) return done.text;
+    if (done?.key === opened && done.version === read?.version && !hasEdits()) return done.text;
     if (read && !stored) return `${node.name} does not have this key.`;
+    // The error of a write is gone if its node has crashed, or the sheet was closed.
+    if (hasEdits()) return "You have changes that are not written.";
     return stored?.expiration ? `The key expires on ${new Date(1000 * stored.expiration).toLocaleString()}.` : "";
   }
   return (

@@ -44,7 +44,7 @@ export function written(before: State, key: string, version?: string) {
 
 export const currentState = () => state;
 
-const hasEdits = () => Object.keys(state.edits).length > 0;
+export const hasEdits = () => Object.keys(state.edits).length > 0;
 
 /** Goes to another place, unless the user wants to keep their changes. */
 export function goTo(place: Place) {
