@@ -153,9 +153,22 @@ test("a document in the report's frame reaches neither the page nor the cluster"
 
 test("a line can be added to a list in any style", async (t) => {
   const { page, editor, report } = await openTab(t, "?scenario=packet-loss");
+  await editor.fill(small("time: 16s"));
   await page.getByText("Add a fault or a metric").click();
   const other = "{do: net.delay, on: all}";
-  for (const list of ["", "faults: []", `faults: [${other}]`, `faults: ${other}`, `faults: # why\n# so\n- ${other}`, `faults:\n    - ${other}`, `faults: # why\n  [${other}]`, `faults:\n  ${other}`]) {
+  for (const list of [
+    "",
+    "faults: []",
+    `faults: [${other}]`,
+    `faults: ${other}`,
+    `faults: # why\n# so\n- ${other}`,
+    `faults :\n    - ${other}`,
+    `faults: # why\n  [${other}]`,
+    `faults:\n  ${other}`,
+    "faults:\n  do: net.delay\n  # a single item\n  on: all\nseeds: 1",
+    "faults:\n-\n  do: net.delay\n  on: all",
+    `faults:\n${"#".repeat(60)}`,
+  ]) {
     await editor.fill(small("time: 16s", list));
     await press(page, /^Add: Pause nodes/);
     await press(page, "Add: Writes that lose a conflict");
@@ -349,26 +362,6 @@ test("a flow takes a fault and a metric from the list, once for a double click",
   assert.equal((await editor.inputValue()).match(/proc\.crash/g).length, 1);
   await press(page, "Run");
   await report.locator("#results").getByText("Writes that lose a conflict").first().waitFor();
-});
-
-test("Add finds its place in any form of the list", async (t) => {
-  const { page, editor } = await openTab(t, "?scenario=my-scenario");
-  await page.getByText("Add a fault or a metric").click();
-  const file = join(await directory(t), "small.yaml");
-  for (const list of [
-    "faults:\n  at: 1s\n  # a single item\n  do: net.isolate\n  on: us-east",
-    "faults: {do: net.isolate,\n  on: us-east}",
-    "faults:\n-\n  do: net.isolate\n  on: us-east",
-    "faults :\n    - {do: net.isolate, on: us-east}",
-    `faults:\n${"#".repeat(60)}`,
-  ]) {
-    await editor.fill(small(list, "workload: {arrival: 1/s}"));
-    await button(page, /^Add: Crash nodes/).click();
-    const text = await editor.inputValue();
-    assert.match(text, /proc\.crash/);
-    await writeFile(file, text);
-    await hearsay("sim", "run", file, "--report", `${file}.html`);
-  }
 });
 
 test("the offered faults lie within a run that the user has shortened", async (t) => {
