@@ -181,5 +181,6 @@ test("both keys lead from an experiment back to the slide where it began, also a
     }
     assert.match(page.url(), /#near-and-far\?.*slide=8$/, key);
     assert.equal((await slideAfter(page)).time, time, key);
+    assert(!(await page.getByLabel("All messages").isChecked()), key);
   }
 });

@@ -60,6 +60,7 @@ test("a conflict has a small value whole, and a long one where it differs", asyn
     profile: [profile("Ann", "Oslo"), profile("Ben", "Rome")],
     cart: [cart("SPRING"), cart("WINTER")],
     image: [Uint8Array.of(0x89, 0x50, 0xff, 1, 2, 3), Uint8Array.of(0x89, 0x50, 0xfe, 1, 2, 3)],
+    twin: ["same", "same"],
     url: ["https://example.com/products", "https://example.com/products/"],
   };
   for (const [key, values] of Object.entries(pairs)) {
@@ -72,9 +73,10 @@ test("a conflict has a small value whole, and a long one where it differs", asyn
   await sees(conflicts, '…"SPRING"} lost to …"WINTER"}');
   await sees(conflicts, "(binary: …ff 01 02…) lost to (binary: …fe 01 02…)");
   await sees(conflicts, "…ducts lost to …ducts/");
+  await sees(conflicts, "The values are equal, so at most metadata or a TTL was lost.");
   await look(page, "live-conflicts");
   await press(conflicts, '…"SPRING"}');
-  await sees(page.getByRole("dialog"), /that follow the first 1,4\d\d\. The record of the conflict has no more of it\./);
+  await sees(page.getByRole("dialog"), /that follow the first 1,4\d\d\. A conflict shows only this part of it\./);
   await look(page, "live-lost-part");
   await page.keyboard.press("Escape");
 

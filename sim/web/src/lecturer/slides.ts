@@ -48,6 +48,8 @@ export function useSlides(run: Run, { slides, onward, retreat, isExperiment }: P
   const [pending, setPending] = useState(() => requestedSlide());
   /** The latest slide outside of an experiment. */
   const place = useRef({ index: requestedSlide("from") ?? 0, setting: settingOf(run), isLeft: false });
+  /** Whether that slide has shown all messages, which dropping one switches on. */
+  const hadProtocol = useRef(run.protocol);
   const time = run.started ? run.time : waiting;
   const isChosen = chosen?.request === run.request && slides[chosen.index]?.time === time;
   const resting = isChosen ? chosen.index : slides.findIndex((s) => s.time === time);
@@ -96,6 +98,8 @@ export function useSlides(run: Run, { slides, onward, retreat, isExperiment }: P
     if (mode !== "present" || run.busy || !isRecorded(run)) return;
     const { index, setting, isLeft } = place.current;
     const resumes = isLeft && !isExperiment && setting === settingOf(run);
+    if (resumes) run.setProtocol(hadProtocol.current);
+    else if (!isExperiment) hadProtocol.current = run.protocol;
     const wanted = resumes ? index : pending;
     const shown = wanted === undefined ? noted : Math.min(wanted, slides.length - 1);
     if (wanted !== undefined) show(shown);

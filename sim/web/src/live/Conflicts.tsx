@@ -36,6 +36,10 @@ function Side({ update, other }: { update: Update; other: Update }) {
   return <Value value={value} others={[knownOf(other)]} colour={colourOf(update, [other])} />;
 }
 
+/** Reports whether both values are known whole, and are equal. */
+const haveSameValue = (a: Update, b: Update) =>
+  a.part !== undefined && a.part === b.part && fromBase64(a.part).length === a.bytes && a.bytes === b.bytes;
+
 /** A node reports no gap if it cannot tell the order, as for the write of a removed node. */
 const timing = (gap: number) => (gap > 0 ? `${duration(gap)} after` : "concurrently with");
 
@@ -71,6 +75,7 @@ export function Conflicts({ value: conflicts = [], error, spoken, invites }: Pro
               <span>{writerOf(winner)}</span> wrote {timing(msBetween(loser.at, winner.at))}{" "}
               <span>{writerOf(loser)},</span>
               {doubtful && " perhaps"} without having seen its write.
+              {haveSameValue(loser, winner) && " The values are equal, so at most metadata or a TTL was lost."}
             </p>
           </li>
         ))}

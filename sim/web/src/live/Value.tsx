@@ -77,7 +77,7 @@ export function WholeValue({ value, name }: { value: Inspected; name: string }) 
     if (raw?.length === bytes) return <Download bytes={raw} name={name} />;
     if (shown >= bytes) return "";
     return isPast
-      ? "The record of the conflict has no more of it."
+      ? "A conflict shows only this part of it."
       : "While a node has it, a read there or Keys gives you all of it.";
   }
   return (

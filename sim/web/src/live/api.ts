@@ -17,8 +17,11 @@ export async function failureOf(response: Response): Promise<{ code: number; mes
 
 /** Returns a response that has succeeded, and otherwise throws the server's error message. */
 export async function succeeded(response: Response): Promise<Response> {
-  if (!response.ok) throw new Error((await failureOf(response)).message);
-  return response;
+  if (response.ok) return response;
+  const { message } = await failureOf(response);
+  // The message of a profile's limit is that of Cloudflare, which does not name the cause.
+  const cause = response.status === 429 && response.headers.get("Hearsay-Refusal");
+  throw new Error(cause ? `${message} (${cause})` : message);
 }
 
 /** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
