@@ -303,6 +303,22 @@ test("after a write, Keys still shows what a plain read returns", async (t) => {
   assert.deepEqual(bookmarks.flat(), []);
 });
 
+test("a write that the profile refuses says why", async (t) => {
+  const { page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { flags: ["--profile", "workers-kv"], expected: /status of 429/ });
+  await page.route(/values\/k/, async (route) => {
+    if (route.request().method() !== "PUT") return route.continue();
+    let response;
+    do response = await route.fetch({ headers: { ...route.request().headers(), "hearsay-request": crypto.randomUUID() } });
+    while (response.ok());
+    await route.fulfill({ response });
+  });
+  await press(sheet, "k");
+  await shows(page, "old");
+  await field(sheet, "Content").fill("new");
+  await press(sheet, "Write key");
+  await sees(sheet, "the profile allows only one write to a key in each second");
+});
+
 test("Keys goes on after a restart that loses the data, and after a crash", async (t) => {
   const address = await freeAddress();
   const run = () => start(t, "dev", "--listen", address, "--regions", 1, "--nodes-per-region", 1);

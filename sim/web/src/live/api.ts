@@ -20,8 +20,8 @@ export async function succeeded(response: Response): Promise<Response> {
   if (response.ok) return response;
   const { message } = await failureOf(response);
   // The message of a profile's limit is that of Cloudflare, which does not name the cause.
-  const cause = response.status === 429 && response.headers.get("Hearsay-Refusal");
-  throw new Error(cause ? `${message} (${cause})` : message);
+  const isTooSoon = response.headers.get("Hearsay-Refusal") === "too-soon";
+  throw new Error(isTooSoon ? "the profile allows only one write to a key in each second. Try again." : message);
 }
 
 /** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
