@@ -124,7 +124,8 @@ test("a run wipes a container, which then has the data again", async (t) => {
 test("a scenario that would wipe half of the containers is refused before it starts", async (t) => {
   const page = await open(t, `${url}/#experiments?scenario=this-cluster`);
   const editor = field(page, "Scenario");
-  await editor.fill((await editor.inputValue()).replace(/\{at: 10s.*/, "{at: 2s, for: 3s, do: proc.wipe, on: all_but(us-east)}"));
+  const wipes = "{at: 2s, for: 3s, do: proc.wipe, on: eu-west}\n  - {at: 10s, for: 3s, do: proc.wipe, on: ap-northeast}";
+  await editor.fill((await editor.inputValue()).replace(/\{at: 10s.*/, wipes));
   await press(page, "Run on this cluster…");
   await sees(page, "so wipe less than half");
   assert.equal(await button(page, /^Start/).count(), 0);
