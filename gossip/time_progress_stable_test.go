@@ -50,7 +50,7 @@ func TestStableWaitsForEveryMember(t *testing.T) {
 // A stable timestamp counts only under a known epoch: a later epoch may have members that this node
 // does not know.
 func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
-	n := newClusterWith(t, gcConfig(), "a1", "b1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	n.run(2 * time.Second)
 	a := n.sites[0]
 	was, resolved := a.Stable(), a.Resolved()
@@ -58,17 +58,19 @@ func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
 	if high.Compare(resolved) > 0 {
 		t.Fatalf("Resolved = %v, want it above %v", resolved, high)
 	}
-	s := &gossip.Status{Hash: anyHash, Facts: gossip.Facts{Stable: high, Epoch: a.Membership().Epoch().Number + 1}}
-	if err := a.Receive(n.now, "b1", s); err != nil {
-		t.Fatal(err)
+	receive := func(from store.NodeID, facts gossip.Facts) {
+		t.Helper()
+		if err := a.Receive(n.now, from, &gossip.Status{Hash: anyHash, Facts: facts}); err != nil {
+			t.Fatal(err)
+		}
 	}
+	epoch := a.Membership().Epoch().Number
+	receive("b1", gossip.Facts{Stable: high, Epoch: epoch + 1})
+	receive("b1", gossip.Facts{Stable: was, Epoch: epoch}) // the first status has overtaken this one
 	if got := a.Stable(); got != was {
 		t.Errorf("Stable = %v after a peer's %v under the next epoch, want %v", got, high, was)
 	}
-	s.Facts.Epoch--
-	if err := a.Receive(n.now, "b1", s); err != nil {
-		t.Fatal(err)
-	}
+	receive("c1", gossip.Facts{Stable: high, Epoch: epoch})
 	if got := a.Stable(); got != high {
 		t.Errorf("Stable = %v after a peer's %v under this epoch, want that", got, high)
 	}
