@@ -304,7 +304,7 @@ test("after a write, Keys still shows what a plain read returns", async (t) => {
 });
 
 test("a write that the profile refuses says why", async (t) => {
-  const { page, sheet } = await openKeys(t, [{ key: "k", value: "old" }], { flags: ["--profile", "workers-kv"], expected: /status of 429/ });
+  const { page, sheet, send, notes } = await openKeys(t, [{ key: "k", value: "old" }], { expected: /status of 429/ });
   await page.route(/values\/k/, async (route) => {
     if (route.request().method() !== "PUT") return route.continue();
     let response;
@@ -314,6 +314,7 @@ test("a write that the profile refuses says why", async (t) => {
   });
   await press(sheet, "k");
   await shows(page, "old");
+  await send("PUT", `${notes}/profile`, { profile: "workers-kv" });
   await field(sheet, "Content").fill("new");
   await press(sheet, "Write key");
   await sees(sheet, "the profile allows only one write to a key in each second");
