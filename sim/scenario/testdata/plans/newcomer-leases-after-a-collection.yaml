@@ -1,3 +1,4 @@
+# The grantor had collected all origins, so a newcomer got a lease before it knew that it needed a snapshot.
 plan: v1
 seed: 1799562684011536
 nodes: 3

@@ -1,3 +1,4 @@
+# An unreported suspension hid the correction of a clock, and the checker expected the node to notice.
 plan: v1
 seed: 1799562684004892
 links: streams

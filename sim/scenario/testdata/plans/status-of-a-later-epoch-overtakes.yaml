@@ -1,3 +1,4 @@
+# An overtaken status made a node act on the stable timestamp of an epoch that it did not know.
 plan: v1
 seed: 1799562684009785
 nodes: 3

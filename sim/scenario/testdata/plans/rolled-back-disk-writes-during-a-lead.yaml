@@ -1,3 +1,4 @@
+# A rolled-back disk put a write below resolved timestamps, and the checker expected the staleness to count it.
 plan: v1
 seed: 1799565910010431
 nodes: 3

@@ -1,3 +1,4 @@
+# After an unreported suspension, a node went by a peer whose clock was behind. The checker did not allow for that.
 plan: v1
 seed: 1799569114001865
 for: 12.276781378s

@@ -1,3 +1,4 @@
+# One step removed the last peer and admitted another. The checker missed the cluster of one, which believes its clock.
 plan: v1
 seed: 1799565910010278
 nodes: 4

@@ -1,3 +1,4 @@
+# A clock probe that was answered before a suspension served as a witness after it, so timestamps were behind.
 plan: v1
 seed: 1799530017400016
 for: 11.274432566s

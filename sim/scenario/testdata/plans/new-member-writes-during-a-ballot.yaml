@@ -1,3 +1,4 @@
+# A node that had missed the end of an ordinary removal rejected the writes of the next member.
 plan: v1
 seed: 1799562684004013
 start: members

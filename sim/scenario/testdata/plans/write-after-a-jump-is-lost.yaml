@@ -1,3 +1,4 @@
+# A crash lost an unsynced write that was stamped an hour ahead, and its bookmark counted as behind instead of lost.
 plan: v1
 seed: 1799530017302996
 nodes: 4

@@ -1,3 +1,4 @@
+# The checker applied the bound to a survivor that still waited for the decision of a recovery.
 plan: v1
 seed: 1799565910018238
 links: streams

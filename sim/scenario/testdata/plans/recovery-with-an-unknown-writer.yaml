@@ -1,3 +1,4 @@
+# A survivor had a write of a member that it did not know, and the recovery did not decide on that write.
 plan: v1
 seed: 1799530016302889
 nodes: 4
